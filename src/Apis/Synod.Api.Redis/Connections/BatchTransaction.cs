@@ -8,7 +8,7 @@ namespace Synod.Api.Redis.Connections;
 /// <summary>
 /// Runs calls of a batch at one moment: those of one command on several keys, or those of a pipeline.
 /// </summary>
-internal sealed class BatchTransaction
+internal sealed class BatchTransaction : ICallGroup
 {
     private readonly CommandBatch _batch;
 
@@ -39,11 +39,7 @@ internal sealed class BatchTransaction
 
     public bool IsOneCommand { get; }
 
-    /// <summary>Whether nothing has happened, and the commands must run separately.</summary>
-    public bool MustBeSplit { get; private set; }
-
-    /// <summary>Whether the reason is a change that needs more than its <see cref="WorkShare"/>.</summary>
-    public bool HasExceededShare { get; private set; }
+    public Retry Retry { get; private set; }
 
     private int CountFitting(out List<KeySequence> sequences)
     {
@@ -67,11 +63,14 @@ internal sealed class BatchTransaction
     /// <summary>Most failures concern only one of the commands, or only their sum.</summary>
     private void Fail(RegisterFailure failure)
     {
-        MustBeSplit = !IsOneCommand
-            && failure is not (RegisterFailure.Unknown or RegisterFailure.NoQuorum or RegisterFailure.NotServing);
-        if (!MustBeSplit)
+        if (IsOneCommand
+            || failure is RegisterFailure.Unknown or RegisterFailure.NoQuorum or RegisterFailure.NotServing)
         {
             Calls.ForEach(call => call.TakeFailure(failure));
+        }
+        else
+        {
+            Retry = Retry.WithoutTransaction;
         }
         _batch.RequestEnded();
     }
@@ -83,10 +82,14 @@ internal sealed class BatchTransaction
 
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted)
         {
-            owner.MustBeSplit = !hasCommitted && !owner.IsOneCommand;
-            owner.HasExceededShare = owner.MustBeSplit && outcomes.Any(WorkShare.IsExceeded);
+            if (!hasCommitted && !owner.IsOneCommand)
+            {
+                owner.Retry = outcomes.Any(WorkShare.IsExceeded) ? Retry.InSmallerGroups : Retry.WithoutTransaction;
+                owner._batch.RequestEnded();
+                return;
+            }
             var error = hasCommitted ? default : outcomes.First(outcome => !Accepts(outcome.Span));
-            for (var i = 0; i < sequences.Count && !owner.MustBeSplit; i++)
+            for (var i = 0; i < sequences.Count; i++)
             {
                 var next = 0;
                 foreach (var call in sequences[i].Calls)

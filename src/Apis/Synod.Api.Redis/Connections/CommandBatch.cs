@@ -1,4 +1,3 @@
-using System.Threading.Tasks.Sources;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Contracts;
@@ -44,20 +43,15 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <summary>After this much work for the answers of reads, other connections get the thread.</summary>
     private const int ReadStepsMax = WorkBudget.StepsMax / 10;
 
+    private readonly CallQueue _waiting = new(isOrdered);
+    private readonly RunningRequests _running = new();
     private readonly List<IPendingReply> _replies = [];
-    private readonly List<IKeyCall> _waiting = [];
-    private readonly List<KeySequence> _sequences = [];
-    private readonly List<KeyRead> _started = [];
-    private readonly KeyFilter _keys = new();
-    private readonly Completion _ended = new();
-    private readonly PipelineOrder _order = new(isOrdered);
-    private BatchTransaction? _transaction;
-    private ChangeWindow? _window;
 
-    /// <summary>The number of requests that have not ended, plus one until the batch is awaited.</summary>
-    private int _running;
-    private bool _mayEndInline;
+    /// <summary>The number of replies that are written.</summary>
     private int _written;
+
+    // These three describe the last start.
+    private readonly List<KeyRead> _reads = [];
     private bool _isOneCommand;
     private long _readSteps;
 
@@ -72,8 +66,10 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <summary>Whether the batch takes no more commands.</summary>
     public bool IsFull => Math.Max(_replies.Count, _waiting.Count) >= CommandsMax;
 
-    /// <summary>Whether the ended requests have only a few short answers.</summary>
-    public bool IsShort { get; private set; }
+    /// <inheritdoc cref="RunningRequests.IsShort"/>
+    public bool IsShort => _running.IsShort;
+
+    private ChangeWindow ReusedWindow => field ??= new(() => RequestEnded());
 
     /// <summary>Adds the answer to a command. The caller adds its calls separately.</summary>
     public void Add(IPendingReply reply) => _replies.Add(reply);
@@ -85,84 +81,45 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <returns>False if no call is left.</returns>
     public bool TryStart()
     {
-        _started.Clear();
+        _reads.Clear();
         if (Window?.Restart() is { Length: > 0 } returned)
         {
-            _ended.Reset();
-            _running = 1 + returned.Length;
-            Array.ForEach(returned, node.Submit);
+            _running.Reset();
+            Array.ForEach(returned, Submit); // The window had no room for them, so they have not run yet.
             return true;
         }
-        TakeBackTooLarge();
-        TakeBackSplit();
+        _waiting.EndStart();
         if (_waiting.Count == 0)
         {
             Held.EndWait();
             return false;
         }
-        _ended.Reset();
-        (_running, _readSteps) = (1, 0);
-        var (count, isTransaction) = _waiting.Count == 1 ? (1, false) : _order.Next(_waiting);
+        var (count, isTransaction) = _waiting.Choose();
         if (Held.Bytes > WaitingBytesMax)
         {
-            count = Math.Min(count, PipelineOrder.EndOfCommand(_waiting, 0));
+            count = Math.Min(count, _waiting.CountOfFirstCommand);
         }
-        _isOneCommand = count <= PipelineOrder.EndOfCommand(_waiting, 0);
-        for (var i = 0; i < count; i++)
-        {
-            if (_waiting[i] is KeyRead read)
-            {
-                _started.Add(read);
-            }
-        }
-        IsShort = _waiting.Count <= ThreadPolicy.AnswersMax;
+        BeginStart(count);
         if (isTransaction)
         {
-            _transaction = new BatchTransaction(this, _waiting, count);
-            _order.Started(_transaction.Calls.Count);
-            _waiting.RemoveRange(0, _transaction.Calls.Count);
-            _running++;
-            node.Submit(_transaction.Request);
-            return true;
+            Submit(_waiting.TakeTransaction(this, count).Request);
         }
-        _order.Started(count);
-        if (HasRepeatedKeys(count) || NeedsShares(count))
+        else if (_waiting.NeedSequences(count))
         {
-            CombineByKey(count);
-            return true;
+            StartSequences(_waiting.TakeSequences(this, count));
         }
-        ChooseWindow(count);
-        for (var i = 0; i < count; i++)
+        else
         {
-            Submit(_waiting[i]);
+            StartEach(count);
         }
-        _waiting.RemoveRange(0, count);
         return true;
     }
 
-    /// <summary>Records that a request has ended. Any thread may call this method.</summary>
-    /// <param name="isShort">Whether its answer is certainly short.</param>
-    public void RequestEnded(bool isShort = false)
-    {
-        if (!isShort)
-        {
-            IsShort = false;
-        }
-        if (Interlocked.Decrement(ref _running) == 0)
-        {
-            _ended.Set(isInline: _mayEndInline && IsShort);
-        }
-    }
+    /// <inheritdoc cref="RunningRequests.End"/>
+    public void RequestEnded(bool isShort = false) => _running.End(isShort);
 
-    /// <summary>Waits until all started requests have ended.</summary>
-    /// <param name="mayEndInline">
-    /// Whether the caller continues on the thread that ends the last request, if the batch <see cref="IsShort"/>.
-    /// </param>
-    public ValueTask WhenEnded(bool mayEndInline = false)
-    {
-        _mayEndInline = mayEndInline;
-        return Interlocked.Decrement(ref _running) == 0 ? default : _ended.Task;
-    }
+    /// <inheritdoc cref="RunningRequests.WhenEnded"/>
+    public ValueTask WhenEnded(bool mayEndInline = false) => _running.WhenEnded(mayEndInline);
 
     /// <summary>Writes the next answer, if its command has ended. After the last answer, the next batch begins.</summary>
     public bool TryWriteReply(ReplyWriter reply)
@@ -204,7 +161,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <returns>The bytes to wait for before the next start, or 0.</returns>
     public long TakeBackRefused()
     {
-        if (!_started.Exists(static read => read.LacksMemory))
+        if (!_reads.Exists(static read => read.LacksMemory))
         {
             Held.EndWait();
             return 0;
@@ -213,144 +170,72 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         {
             return 0;
         }
-        var reads = _started.FindAll(static read => read.HasState);
+        var reads = _reads.FindAll(static read => read.HasState);
         var bytes = reads.Sum(static read => (long)read.Forget());
-        _waiting.InsertRange(0, reads);
-        _order.Narrow(reads.Count);
+        _waiting.TakeBack(reads, Retry.InSmallerGroups);
         return _isOneCommand ? bytes : 0;
     }
 
-    private bool NeedsShares(int count) =>
-        count > 1 && _waiting.FindIndex(0, count, static call => !call.IsRead && !call.IsLight) >= 0;
-
-    private bool HasRepeatedKeys(int count)
+    private void BeginStart(int count)
     {
-        if (count == 1)
-        {
-            return false;
-        }
-        _keys.Clear();
+        _running.Reset();
+        _running.IsShort = _waiting.Count <= ThreadPolicy.AnswersMax;
+        _readSteps = 0;
+        _isOneCommand = count <= _waiting.CountOfFirstCommand;
         for (var i = 0; i < count; i++)
         {
-            if (!_keys.TryAdd(_waiting[i].Key.Span))
+            if (_waiting[i] is KeyRead read)
             {
-                return true;
+                _reads.Add(read);
             }
         }
-        return false;
     }
 
-    /// <summary>
-    /// Starts one request for each key of the first calls. Calls that do not fit into it wait for the next start.
-    /// </summary>
-    private void CombineByKey(int count)
+    private void StartEach(int count)
     {
-        var byKey = new Dictionary<ReadOnlyMemory<byte>, KeySequence>(KeyComparer.Instance);
-        var left = 0;
+        ChooseWindow(count);
         for (var i = 0; i < count; i++)
         {
-            var call = _waiting[i];
-            if (!byKey.TryGetValue(call.Key, out var sequence))
-            {
-                byKey.Add(call.Key, sequence = new KeySequence(this));
-            }
-            if (!sequence.TryAdd(call))
-            {
-                _waiting[left++] = call;
-            }
+            Start(_waiting[i]);
         }
-        _waiting.RemoveRange(left, count - left);
-        ChooseWindow(byKey.Count);
-        var shared = new WorkShare(byKey.Values.Count(static sequence => !sequence.IsRead && !sequence.IsLight));
-        foreach (var sequence in byKey.Values)
+        _waiting.Remove(count);
+    }
+
+    private void StartSequences(IReadOnlyCollection<KeySequence> sequences)
+    {
+        ChooseWindow(sequences.Count);
+        var shared = new WorkShare(sequences.Count(static sequence => !sequence.IsRead && !sequence.IsLight));
+        foreach (var sequence in sequences)
         {
             var share = sequence.IsRead || sequence.IsLight ? default : shared;
             if (sequence.HasOneCall && share.IsWhole)
             {
-                Submit(sequence.Calls[0]);
-                continue;
+                Start(sequence.Calls[0]);
             }
-            Interlocked.Increment(ref _running);
-            _sequences.Add(sequence);
-            node.Submit(sequence.CreateRequest(share));
-        }
-    }
-
-    /// <summary>
-    /// The result of several calls together can exceed a limit that each of them respects. None of them has run then,
-    /// and they run again one by one. Calls that have exceeded their share of the work run again with fewer others.
-    /// </summary>
-    private void TakeBackTooLarge()
-    {
-        foreach (var sequence in _sequences)
-        {
-            if (sequence.IsTooLarge)
+            else
             {
-                sequence.Calls.ForEach(static call => call.MustRunAlone = true);
-                _waiting.InsertRange(0, sequence.Calls);
-            }
-            else if (sequence.HasExceededShare)
-            {
-                _waiting.InsertRange(0, sequence.Calls);
-                _order.Narrow(sequence.Calls.Count);
+                Submit(sequence.CreateRequest(share));
             }
         }
-        _sequences.Clear();
     }
 
-    private void TakeBackSplit()
-    {
-        if (_transaction is { HasExceededShare: true })
-        {
-            _waiting.InsertRange(0, _transaction.Calls);
-            _order.Narrow(_transaction.Calls.Count);
-        }
-        else if (_transaction is { MustBeSplit: true })
-        {
-            _waiting.InsertRange(0, _transaction.Calls);
-            _order.Failed(_transaction.Calls.Count);
-        }
-        else if (_transaction is { IsOneCommand: false })
-        {
-            _order.Committed();
-        }
-        _transaction = null;
-    }
+    private void ChooseWindow(int keys) => Window = keys > 1 ? ReusedWindow : null;
 
-    private void ChooseWindow(int keys) => Window = keys > 1 ? _window ??= new(() => RequestEnded()) : null;
-
-    private void Submit(IKeyCall call)
+    private void Start(IKeyCall call)
     {
         if (call.IsObsolete)
         {
             call.TakeFailure(RegisterFailure.TooLarge);
-            return;
         }
-        Interlocked.Increment(ref _running);
-        node.Submit(call.Request);
+        else
+        {
+            Submit(call.Request);
+        }
     }
 
-    /// <summary>Lets one thread wait for the end of all requests. The object is reused, so waiting allocates nothing.</summary>
-    private sealed class Completion : IValueTaskSource
+    private void Submit(RegisterRequest request)
     {
-        private ManualResetValueTaskSourceCore<bool> _core;
-
-        public ValueTask Task => new(this, _core.Version);
-
-        public void Reset() => _core.Reset();
-
-        public void Set(bool isInline)
-        {
-            _core.RunContinuationsAsynchronously = !isInline;
-            _core.SetResult(true);
-        }
-
-        void IValueTaskSource.GetResult(short token) => _core.GetResult(token);
-
-        ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _core.GetStatus(token);
-
-        void IValueTaskSource.OnCompleted(
-            Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-            _core.OnCompleted(continuation, state, token, flags);
+        _running.Add();
+        node.Submit(request);
     }
 }

@@ -10,7 +10,7 @@ namespace Synod.Api.Redis.Connections;
 /// Commands of one batch on the same key, in their order. One change of the register runs all of them, so a pipeline of
 /// many commands on one key costs one round. If all of them only read, one read answers them.
 /// </summary>
-internal sealed class KeySequence(CommandBatch batch)
+internal sealed class KeySequence(CommandBatch batch) : ICallGroup
 {
     private readonly CommandBatch _batch = batch;
 
@@ -29,11 +29,7 @@ internal sealed class KeySequence(CommandBatch batch)
     /// <summary>Whether there is only one command.</summary>
     public bool HasOneCall => Calls.Count == 1;
 
-    /// <summary>Whether the change did not happen, because its result exceeds a limit.</summary>
-    public bool IsTooLarge { get; private set; }
-
-    /// <summary>Whether the change did not happen, because it needs more than its <see cref="WorkShare"/>.</summary>
-    public bool HasExceededShare { get; private set; }
+    public Retry Retry { get; private set; }
 
     /// <summary>Whether all commands only read. Outside a transaction, the connection computes them.</summary>
     public bool IsRead => Calls.TrueForAll(static call => call.IsRead);
@@ -77,7 +73,7 @@ internal sealed class KeySequence(CommandBatch batch)
     {
         if (WorkShare.IsExceeded(outcome))
         {
-            HasExceededShare = true;
+            Retry = Retry.InSmallerGroups;
             _batch.RequestEnded();
             return;
         }
@@ -98,8 +94,11 @@ internal sealed class KeySequence(CommandBatch batch)
 
     private void Fail(RegisterFailure failure)
     {
-        IsTooLarge = !HasOneCall && failure is RegisterFailure.TooLarge or RegisterFailure.NoMemory;
-        if (!IsTooLarge)
+        if (!HasOneCall && failure is RegisterFailure.TooLarge or RegisterFailure.NoMemory)
+        {
+            Retry = Retry.OneByOne;
+        }
+        else
         {
             Calls.ForEach(call => call.TakeFailure(failure));
         }

@@ -1,3 +1,4 @@
+using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
 using Synod.Registers.Requests;
@@ -43,6 +44,8 @@ internal sealed class Transaction
 
     /// <summary>The queued commands.</summary>
     public IReadOnlyList<Command> Queued => _queued;
+
+    public static CommandSpec SpecOf(Command queued) => CommandTable.Find(queued.Arguments[0])!;
 
     /// <summary>Begins a transaction.</summary>
     public void Open() => IsOpen = true;
