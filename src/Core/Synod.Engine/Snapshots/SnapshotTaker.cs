@@ -2,7 +2,6 @@ using Synod.Contracts;
 using Synod.Engine.Apply;
 using Synod.Paxos;
 using Synod.Storage.Snapshots;
-using Synod.Storage.Values;
 
 namespace Synod.Engine.Snapshots;
 
@@ -28,22 +27,22 @@ internal sealed class SnapshotTaker(
     /// </summary>
     private static readonly TimeSpan ReleaseAfter = TimeSpan.FromSeconds(30);
 
-    private StateCursor? _cursor;
-    private StateInstaller? _trial;
+    /// <summary>Null between two snapshots.</summary>
+    private RunningSnapshot? _running;
     private bool _wasTried = !options.Snapshots.TriesFirst;
+
+    // Where the log was when a snapshot was last due.
     private Slot _lookedAt = newest.Slot;
     private ulong? _lookedAtConfiguration;
+
+    // The size of the last durable snapshot.
     private long _lastBytes = newest.Bytes;
-    private long _bytesSince = bytesSinceNewest;
-    private Slot _waitsFor;
-    private SnapshotPiece _unposted;
-    private long _offset;
-    private long _bytesBefore;
     private long _lastOmitted = newest.OmittedBytes ?? 0;
-    private long _omitted;
+
+    // These count from the beginning of the last snapshot.
     private Slot _lastSlot = newest.Slot;
+    private long _bytesSince = bytesSinceNewest;
     private Instant _releaseAt = Instant.Never;
-    private ValueRetention? _retention;
 
     /// <summary>Whether the last snapshot contains all its values, as those of peers and of the release do.</summary>
     private bool _isLastWhole = newest is { Bytes: > 0, OmittedBytes: null };
@@ -78,10 +77,11 @@ internal sealed class SnapshotTaker(
         }
     }
 
-    private bool IsTaking => _cursor is not null || _waitsFor != Slot.Zero;
+    private bool IsTaking => _running is not null;
 
     private void Begin(ReplicatedState state)
     {
+        Check.That(!IsTaking);
         board.IsOwnWanted = false;
         var isWhole = state.Stored is null || board.Copy.IsWanted;
         if (state.Stored is { } stored)
@@ -96,13 +96,16 @@ internal sealed class SnapshotTaker(
         }
         _keepsValuesTwice =
             _isLastWhole && state.Filed is { } filed && filed.BytesFiledSinceSnapshot >= filed.SnapshotAfterBytes;
-        _cursor = state.OpenCursor(options.ClusterId, state.Configuration!, isWhole, board.Members.HasValueFormat);
-        _retention = _cursor.ValueFiles.Any() ? state.Filed!.Files!.Retention : null;
-        _retention?.Begin(_cursor.Slot, _cursor.ValueFiles);
+        var cursor = state.OpenCursor(options.ClusterId, state.Configuration!, isWhole, board.Members.HasValueFormat);
+        var retention = cursor.ValueFiles.Any() ? state.Filed!.Files!.Retention : null;
+        retention?.Begin(cursor.Slot, cursor.ValueFiles);
         state.Filed?.SnapshotBegun();
-        (_lastSlot, _isLastWhole, _releaseAt) = (_cursor.Slot, _retention is null, Instant.Never);
-        _trial = _wasTried || state.Stored is not null ? null : new StateInstaller(state.Machine) { IsLocal = true };
-        (_offset, _bytesBefore, _bytesSince) = (0, _bytesSince, 0);
+        var trial = _wasTried || state.Stored is not null ? null : new StateInstaller(state.Machine) { IsLocal = true };
+        _running = new RunningSnapshot(cursor, files, retention, trial) { DecreeBytes = _bytesSince };
+        _lastSlot = cursor.Slot;
+        _bytesSince = 0;
+        _releaseAt = Instant.Never;
+        _isLastWhole = retention is null;
     }
 
     /// <summary>
@@ -112,9 +115,9 @@ internal sealed class SnapshotTaker(
     /// <returns>When the next turn is due.</returns>
     public Instant Turn(Instant now, ReplicatedState state)
     {
-        if (_waitsFor != Slot.Zero && board.OwnEnded >= _waitsFor)
+        if (_running is { HasPosted: true } posted && board.OwnEnded >= posted.Slot)
         {
-            End(board.OwnDurable >= _waitsFor);
+            End(posted, isDurable: board.OwnDurable >= posted.Slot);
         }
         var isWanted = (board.IsOwnWanted && state.AppliedUpTo > board.NewestSound)
             || (board.Copy.IsWanted && state.AppliedUpTo > Slot.Zero) || IsWantedForValues(now, state);
@@ -122,49 +125,23 @@ internal sealed class SnapshotTaker(
         {
             Begin(state);
         }
-        if (_cursor is not null)
-        {
-            if (_unposted.Slot == Slot.Zero)
-            {
-                if (NextSlice(_cursor) is not { } bytes)
-                {
-                    return Instant.Never;
-                }
-                Try(bytes);
-                _unposted = new SnapshotPiece(
-                    SnapshotOrigin.Own, _cursor.Slot, _offset, bytes,
-                    _cursor.IsAtEnd ? SnapshotStep.Last : SnapshotStep.Piece)
-                {
-                    OmittedBytes = _cursor.OmittedBytes,
-                };
-                _omitted = _cursor.OmittedBytes ?? 0;
-                _offset += bytes.Length;
-            }
-            if (!files.TryPost(_unposted))
-            {
-                return now + RoomTick;
-            }
-            _unposted = default;
-            _waitsFor = _cursor.Slot;
-            _cursor = _cursor.IsAtEnd ? null : _cursor;
-        }
-        return _cursor is not null ? now : Instant.Never;
+        return _running is { HasPostedAll: false } running ? PostSlice(now, running) : Instant.Never;
     }
 
-    /// <returns>Null if the snapshot has failed, because it must contain a value that is damaged.</returns>
-    private byte[]? NextSlice(StateCursor cursor)
+    private Instant PostSlice(Instant now, RunningSnapshot running)
     {
-        try
+        if (!running.TryRead(options.Snapshots.SliceBytes))
         {
-            return cursor.Next(options.Snapshots.SliceBytes);
+            End(running, isDurable: false);
+            board.IsOwnWanted |= board.Members.HasValueFormat; // The next one only names the damaged value.
+            return Instant.Never;
         }
-        catch (DamagedValueException)
+        _wasTried |= running.HasPassedTrial;
+        if (!running.TryPost())
         {
-            files.TryPost(new SnapshotPiece(SnapshotOrigin.Own, cursor.Slot, 0, default, SnapshotStep.Drop));
-            End(isDurable: false);
-            board.IsOwnWanted |= board.Members.HasValueFormat; // The next one only names that value.
-            return null;
+            return now + RoomTick;
         }
+        return running.HasPostedAll ? Instant.Never : now;
     }
 
     /// <summary>Whether a snapshot would shorten the next start, or let files be deleted.</summary>
@@ -194,44 +171,18 @@ internal sealed class SnapshotTaker(
                 && (_keepsValuesTwice || values.RetainsSuspect || values.RetainedBytes >= bytes));
     }
 
-    /// <summary>Builds a second state from the snapshot while it is written.</summary>
-    private void Try(byte[] bytes)
-    {
-        if (_trial is null)
-        {
-            return;
-        }
-        _trial.Take(bytes);
-        if (_trial.Error is { } error)
-        {
-            throw new InvalidOperationException(
-                $"The state machine cannot read its own snapshot: {error}. The snapshot is not used, and the journal keeps "
-                + "all commands. Correct the state machine and start the node again.");
-        }
-        if (_trial.IsComplete)
-        {
-            _wasTried = true;
-            DiscardTrial();
-        }
-    }
-
-    private void DiscardTrial()
-    {
-        _trial?.Discard();
-        _trial = null;
-    }
-
     // The decrees of a failed snapshot still count for the next one. Otherwise a disk that was full for a moment would
     // delay the next snapshot, and the journal could not be trimmed.
-    private void End(bool isDurable)
+    private void End(RunningSnapshot ended, bool isDurable)
     {
         if (isDurable)
         {
-            (_lastBytes, _lastOmitted) = (_offset, _omitted);
+            _lastBytes = ended.Bytes;
+            _lastOmitted = ended.OmittedBytes;
         }
         else
         {
-            _bytesSince += _bytesBefore;
+            _bytesSince += ended.DecreeBytes;
         }
         GiveUp(); // The disk may have failed before the cursor was read to its end.
     }
@@ -239,12 +190,8 @@ internal sealed class SnapshotTaker(
     /// <summary>Abandons the snapshot that is being written, for example because the state was replaced.</summary>
     public void GiveUp()
     {
-        _waitsFor = Slot.Zero;
-        _retention?.End();
-        DiscardTrial();
-        _cursor?.Close();
-        _cursor = null;
-        _unposted = default;
+        _running?.Close();
+        _running = null;
     }
 
     /// <summary>A snapshot of this slot exists. The next one is due an interval later.</summary>
