@@ -21,8 +21,7 @@ public sealed class BlobUpload : IDisposable
     private readonly BlobNode _node;
     private readonly ObjectKey _key;
     private readonly List<ChunkId> _chunks = [];
-    private readonly Queue<Task<ulong>> _storing = new();
-    private ulong _oldestConfiguration = ulong.MaxValue;
+    private readonly UploadCopies _copies;
     private volatile bool _isDisposed;
 
     /// <summary>The outcome of the announcement. It is empty if the record does not name this upload.</summary>
@@ -36,7 +35,10 @@ public sealed class BlobUpload : IDisposable
 
     internal BlobUpload(BlobNode node, ObjectKey key)
     {
-        (_node, _key, Blob) = (node, key, node.NewId());
+        _node = node;
+        _key = key;
+        _copies = new UploadCopies(node, () => _isDisposed);
+        Blob = node.NewId();
         node.Uploads[Blob] = this;
     }
 
@@ -55,14 +57,14 @@ public sealed class BlobUpload : IDisposable
     {
         var id = ChunkId.Of(content.Span);
         await ListAsync([id]);
-        await StoreAsync(id, content);
+        await _copies.StoreAsync(id, content);
     }
 
     /// <summary>Adds the chunks of another blob. They are transferred only if no quorum has them.</summary>
     public async Task ShareAsync(IReadOnlyList<ChunkId> chunks)
     {
         await ListAsync(chunks);
-        await ConfirmAsync(chunks);
+        await _copies.ConfirmAsync(chunks);
     }
 
     /// <summary>Waits until every chunk is on a quorum, and then changes the object in one step.</summary>
@@ -79,7 +81,8 @@ public sealed class BlobUpload : IDisposable
             // A deletion that marks the bucket later finds a version and gives up, unless this write fails.
             var isFound = record.Versions.Count > 0;
             var reading = early ?? (isFound ? _node.Catalog.ReadBucketAsync(bucket.Name) : null);
-            (_witness, early) = (isFound ? reading : null, null);
+            _witness = isFound ? reading : null;
+            early = null; // It was read after the record of the first attempt only.
             // A short put of a new key replaces nothing, so its write does not wait for the setting of versioning.
             var current = record.Versions.Count + _chunks.Count == 0
                 ? bucket
@@ -116,7 +119,7 @@ public sealed class BlobUpload : IDisposable
 
     private ObjectRecord Commit(ObjectRecord record, Func<ObjectRecord, ObjectRecord> change) => _chunks.Count == 0
         ? change(record.WithoutUpload(Blob))
-        : record.Commit(Blob, _oldestConfiguration, change);
+        : record.Commit(Blob, _copies.OldestConfiguration, change);
 
     private Task<ReadOnlyMemory<byte>> AnnounceAsync() =>
         _node.Registers.ChangeAsync(Register, CompareAndSet.EncodeAnnouncement(Blob, _node.Environment.Self));
@@ -144,7 +147,7 @@ public sealed class BlobUpload : IDisposable
         await EndAnnouncementAsync();
         for (var attempt = 0; attempt < CommitAttemptsMax; attempt++, _seen = null)
         {
-            await WaitForStoresAsync(0);
+            await _copies.WaitForAllAsync();
             ObjectRecord after;
             try
             {
@@ -160,8 +163,7 @@ public sealed class BlobUpload : IDisposable
                 return;
             }
             // The write was lost, or the members have changed and their repair has passed this object.
-            _oldestConfiguration = ulong.MaxValue;
-            await ConfirmAsync(_chunks);
+            await _copies.RenewAsync(_chunks);
         }
         throw new BlobException(BlobFailure.Unavailable, "The members changed too often during the upload.");
     }
@@ -207,8 +209,8 @@ public sealed class BlobUpload : IDisposable
             }
             _announcing = null;
             await WriteListAsync(isFirst: true);
-            await WaitForStoresAsync(0); // A chunk that is still on its way cannot be confirmed.
-            await ConfirmAsync(_chunks[..earlier]);
+            await _copies.WaitForAllAsync(); // A chunk that is still on its way cannot be confirmed.
+            await _copies.ConfirmAsync(_chunks[..earlier]);
         }
     }
 
@@ -229,27 +231,5 @@ public sealed class BlobUpload : IDisposable
             }
         }
         await _node.Registers.WriteAsync(RegisterKeys.OfList(_key, Blob), RecordCodec.Write(_chunks));
-    }
-
-    private async Task ConfirmAsync(IReadOnlyList<ChunkId> chunks)
-    {
-        foreach (var id in chunks)
-        {
-            await StoreAsync(id, default);
-        }
-    }
-
-    private async Task StoreAsync(ChunkId id, ReadOnlyMemory<byte> content)
-    {
-        await WaitForStoresAsync(ChunksInFlightMax - 1);
-        _storing.Enqueue(_node.Actor.RunAsync(() => _node.Copies.StoreAsync(id, content, () => _isDisposed)));
-    }
-
-    private async Task WaitForStoresAsync(int remaining)
-    {
-        while (_storing.Count > remaining)
-        {
-            _oldestConfiguration = Math.Min(_oldestConfiguration, await _storing.Dequeue());
-        }
     }
 }
