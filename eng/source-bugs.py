@@ -118,8 +118,8 @@ BUGS = [
     ("snapshot forgets answers", "a snapshot lets every session begin with its first number", [
         (ENGINE + "Log/SessionTable.Snapshot.cs", "into.U64(session.AnsweredBelow);", "into.U64(BUG ? 1 : session.AnsweredBelow);")]),
     ("not done after an install", "a command that ran within an installed snapshot is reported as not done", [
-        (ENGINE + "Apply/ApplyActor.cs", "_state.Sessions.IsSettled(_session, sequence), Failure.TimedOut)",
-         "_state.Sessions.IsSettled(_session, sequence), BUG ? Failure.NoLeader : Failure.TimedOut)")]),
+        (ENGINE + "Apply/OwnSession.cs", "Sessions.IsSettled(_session, sequence), Failure.TimedOut)",
+         "Sessions.IsSettled(_session, sequence), BUG ? Failure.NoLeader : Failure.TimedOut)")]),
     ("replaced session runs", "a session that was replaced still runs commands", [
         (ENGINE + "Log/SessionTable.cs", "if (session is null)\n        {\n            return SessionVerdict.Skip;",
          "if (session is null)\n        {\n            return BUG ? SessionVerdict.Run : SessionVerdict.Skip;")]),

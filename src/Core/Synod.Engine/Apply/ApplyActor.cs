@@ -7,7 +7,6 @@ using Synod.Engine.Snapshots;
 using Synod.Engine.Values;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
-using Synod.Storage.Values;
 
 namespace Synod.Engine.Apply;
 
@@ -37,8 +36,8 @@ internal sealed class ApplyActor
     private readonly StateMachineService _service;
     private readonly SessionBoard _sessions;
     private readonly NodeQueues _queues;
-    private readonly PendingCommands _pending = new();
-    private readonly List<ReadBatch> _waitingReads = [];
+    private readonly OwnSession _own;
+    private readonly ApplyReads _reads;
     private readonly List<ReadOnlyMemory<byte>> _preloaded = new(PreloadedMax);
     private readonly SnapshotTaker _taker;
     private readonly SnapshotBuilder _builder;
@@ -46,7 +45,6 @@ internal sealed class ApplyActor
     private readonly Func<CommandEnvelope, bool> _isWanted;
     private readonly ValueRepair _repair;
     private readonly ApplyInbox _inbox;
-    private readonly Action<QueryRequest> _run;
     private readonly Action _pause;
 
     /// <summary>
@@ -54,16 +52,12 @@ internal sealed class ApplyActor
     /// </summary>
     private readonly Queue<LearnedDecree> _deferred;
 
-    /// <summary>The last slot of the journal at the start. Clients may have seen it, so no read shows less.</summary>
-    private readonly Slot _recoveredUpTo;
-
     /// <summary>The decree that is being applied, as a place in its batch.</summary>
     private ApplyBatch? _batch;
     private int _decree;
     private CommandPauses? _pauses;
     private Instant _resumeAt;
     private long _appliedBytes;
-    private ulong _session;
 
     public ApplyActor(
         NodeContext node, SnapshotTaker taker, SnapshotBuilder builder, ChosenFile chosen,
@@ -77,13 +71,14 @@ internal sealed class ApplyActor
         _taker = taker;
         _builder = builder;
         _chosen = chosen;
-        _isWanted = IsWanted;
+        _own = new OwnSession(node);
+        _reads = new ApplyReads(node, recoveredUpTo: _state.AppliedUpTo + (ulong)deferred.Count);
+        _isWanted = _own.IsWanted;
         _repair = new ValueRepair(node);
         _pauses = (_state.Machine as IPausingStateMachine)?.Pauses;
-        _inbox = new ApplyInbox(node, _run = Run);
-        _pause = () => _inbox.Pause(_batch!, _decree, _waitingReads);
+        _inbox = new ApplyInbox(node, _reads.Run);
+        _pause = () => _inbox.Pause(_batch!, _decree, _reads.Waiting);
         _deferred = deferred;
-        _recoveredUpTo = _state.AppliedUpTo + (ulong)deferred.Count;
         _appliedBytes = -deferred.Sum(static decree => (long)decree.Decree.Value.Length); // The core counts from 0.
     }
 
@@ -105,9 +100,9 @@ internal sealed class ApplyActor
         }
         for (var i = 0; i < DirectPerTurn && _inbox.TryTakeDirect(out var request); i++)
         {
-            Run(request);
+            _reads.Run(request);
         }
-        ExpireReads(now);
+        _reads.Expire(now);
         var next = _service.Turn(now, isIdle: taken == 0);
         _state.CloseCopies(all: false);
         var hasMore = _builder.Turn();
@@ -125,7 +120,7 @@ internal sealed class ApplyActor
         {
             return now;
         }
-        return _waitingReads.Count > 0 ? Instant.Min(next, now + ReadTick) : next;
+        return _reads.Waiting.Count > 0 ? Instant.Min(next, now + ReadTick) : next;
     }
 
     /// <summary>The node stops: every request that waits here ends.</summary>
@@ -137,12 +132,8 @@ internal sealed class ApplyActor
         {
             batch.FailAll(failure);
         }
-        _pending.Restart(failure);
-        foreach (var batch in _waitingReads)
-        {
-            batch.Fail(failure);
-        }
-        _waitingReads.Clear();
+        _own.FailAll(failure);
+        _reads.FailAll(failure);
         while (_inbox.TryTakeDirect(out var request))
         {
             request.Fail(failure);
@@ -159,9 +150,9 @@ internal sealed class ApplyActor
         // This turn may have begun long before the core posted the batch. Without this call, timers that the commands
         // start would begin too early.
         _service.Advance(batch.PostedAt);
-        _waitingReads.AddRange(batch.Reads); // Before the decrees, so that their pauses can run these reads.
+        _reads.Waiting.AddRange(batch.Reads); // Before the decrees, so that their pauses can run these reads.
         batch.Reads.Clear();
-        Register(batch.Registrations);
+        _own.Register(batch.Registrations);
         foreach (var statement in batch.ChosenStatements)
         {
             _chosen.Write(statement); // Otherwise a killed process could show less after its restart than before.
@@ -194,36 +185,9 @@ internal sealed class ApplyActor
         }
         foreach (var (session, sequence, failure) in batch.Expiries)
         {
-            if (session == _session && _pending.TryTake(sequence, out var request))
-            {
-                request.Fail(failure);
-            }
+            _own.Fail(session, sequence, failure);
         }
         EndBatch();
-    }
-
-    private void Register(List<Registration> registrations)
-    {
-        var taken = 0;
-        try
-        {
-            foreach (var (session, sequence, request) in registrations)
-            {
-                if (session == _session)
-                {
-                    _pending.Add(sequence, request);
-                }
-                taken++;
-                if (session != _session)
-                {
-                    request.Fail(Failure.Stopped); // Its session was replaced after the command had left.
-                }
-            }
-        }
-        finally
-        {
-            registrations.RemoveRange(0, taken);
-        }
     }
 
     private void Resume()
@@ -236,9 +200,9 @@ internal sealed class ApplyActor
 
     private void EndBatch()
     {
-        RunReads();
+        _reads.RunApplied();
         _sessions.StalledAt = _deferred.Count > 0 ? _state.AppliedUpTo.Next.Number : 0;
-        _sessions.AnsweredBelow = _pending.AnsweredBelow;
+        _sessions.AnsweredBelow = _own.AnsweredBelow;
         _sessions.AppliedUpTo = _state.AppliedUpTo.Number;
         _sessions.AppliedBytes = _appliedBytes;
         _service.BatchApplied();
@@ -259,13 +223,6 @@ internal sealed class ApplyActor
         _preloaded.Clear();
     }
 
-    private bool IsWanted(CommandEnvelope envelope)
-    {
-        var request = envelope.Session == _session ? _pending.Find(envelope.Sequence) : null;
-        request?.BeforeApply(_state.Machine);
-        return request is not null;
-    }
-
     /// <returns>False if the decree needs a damaged value.</returns>
     private bool TryApply(in LearnedDecree decree, CommandPauses? pauses)
     {
@@ -284,28 +241,28 @@ internal sealed class ApplyActor
             // If the mailbox is full this comparison is skipped. The next one covers everything before it as well.
             _queues.EffectSums.TryPost(new EffectSumAt(decree.Slot, _state.Machine.EffectSum));
         }
-        if (applied.Kind == AppliedKind.Ran &&
-            applied.Envelope.Session == _session && _pending.TryTake(applied.Envelope.Sequence, out var request))
+        var envelope = applied.Envelope;
+        switch (applied.Kind)
         {
-            End(request, applied.Outcome);
-        }
-        else if (applied.Kind == AppliedKind.LeaderCommandRan)
-        {
-            _service.LeaderCommandApplied();
-        }
-        else if (applied.Kind == AppliedKind.SessionOpened)
-        {
-            _sessions.SessionsChanged(_state.Sessions);
-            if (applied.Envelope.Session == _node.Options.Self.Number)
-            {
-                SessionOpened(applied.Envelope.Sequence, applied.Session);
-            }
-        }
-        else if (applied.Kind is AppliedKind.OutcomeForgotten or AppliedKind.ClientSessionRefused &&
-            applied.Envelope.Session == _session && _pending.TryTake(applied.Envelope.Sequence, out var refused))
-        {
-            refused.Fail(
-                applied.Kind == AppliedKind.OutcomeForgotten ? Failure.OutcomeForgotten : Failure.LimitExceeded);
+            case AppliedKind.Ran:
+                _own.Ran(envelope, applied.Outcome);
+                break;
+            case AppliedKind.LeaderCommandRan:
+                _service.LeaderCommandApplied();
+                break;
+            case AppliedKind.SessionOpened:
+                _sessions.SessionsChanged(_state.Sessions);
+                if (envelope.Session == _node.Options.Self.Number)
+                {
+                    _own.Opened(nonce: envelope.Sequence, applied.Session);
+                }
+                break;
+            case AppliedKind.OutcomeForgotten:
+                _own.Fail(envelope.Session, envelope.Sequence, Failure.OutcomeForgotten);
+                break;
+            case AppliedKind.ClientSessionRefused:
+                _own.Fail(envelope.Session, envelope.Sequence, Failure.LimitExceeded);
+                break;
         }
         return true;
     }
@@ -323,133 +280,11 @@ internal sealed class ApplyActor
         // comparison detects this. It may be at this slot.
         _queues.EffectSums.TryPost(new EffectSumAt(slot, _state.Machine.EffectSum));
         _sessions.SessionsChanged(_state.Sessions);
-        if (_state.Sessions.NonceOf(_node.Options.Self) is var nonce and not 0)
-        {
-            SessionOpened(nonce, _state.Sessions.SessionOf(_node.Options.Self));
-        }
-        if (_session != 0)
-        {
-            // The snapshot contains the effects of some waiting commands, but not their outcomes, so these requests
-            // fail. The other commands can still be applied.
-            _pending.FailSettled(sequence => _state.Sessions.IsSettled(_session, sequence), Failure.TimedOut);
-        }
+        _own.Installed();
         while (_deferred.TryPeek(out var covered) && covered.Slot <= slot)
         {
             _appliedBytes += _deferred.Dequeue().Decree.Value.Length;
         }
         Resume();
-    }
-
-    /// <summary>
-    /// Called when a session of this node was opened. The node uses the session if its nonce is the one that the core
-    /// has chosen. Otherwise a late command of an earlier process has replaced the node's session.
-    /// </summary>
-    private void SessionOpened(ulong nonce, ulong session)
-    {
-        var own = nonce == _sessions.Nonce ? session : 0;
-        if (own == _session)
-        {
-            return; // The same opening was chosen twice.
-        }
-        if (_session != 0)
-        {
-            // The old session is gone, so the outcome of its waiting commands is unknown.
-            _pending.Restart(Failure.Stopped);
-            // The core must see this before it sees the new session. Otherwise it would treat the first commands of the
-            // new session as answered.
-            _sessions.AnsweredBelow = _pending.AnsweredBelow;
-        }
-        _session = own;
-        _sessions.Session = own;
-    }
-
-    private void RunReads()
-    {
-        var kept = 0;
-        for (var i = 0; i < _waitingReads.Count; i++)
-        {
-            var batch = _waitingReads[i];
-            if (batch.Index > _state.AppliedUpTo)
-            {
-                _waitingReads[kept++] = batch;
-                continue;
-            }
-            _sessions.ReadsEnded += batch.End(_run);
-        }
-        _waitingReads.RemoveRange(kept, _waitingReads.Count - kept);
-    }
-
-    /// <summary>
-    /// Fails reads whose slot is not applied in time, for example because this node was cut off after the leader's
-    /// answer.
-    /// </summary>
-    private void ExpireReads(Instant now)
-    {
-        for (var i = _waitingReads.Count - 1; i >= 0; i--)
-        {
-            if (now - _waitingReads[i].Since >= _node.Options.RequestTimeout + _sessions.LinkProgress)
-            {
-                _sessions.ReadsEnded += _waitingReads[i].Fail(Failure.NoLeader);
-                _waitingReads.RemoveAt(i);
-            }
-        }
-    }
-
-    /// <summary>
-    /// Ends a request whose command was applied. If an exception prevents the answer, only the request fails. The node
-    /// continues, because the command has changed the state in the same way on all replicas.
-    /// </summary>
-    private void End(CommandRequest request, Outcome? outcome)
-    {
-        if (outcome is null)
-        {
-            request.Fail(Failure.AnswerFailed); // One of its values is damaged.
-            return;
-        }
-        try
-        {
-            request.Applied(outcome, _state.Machine);
-        }
-        catch (InvariantViolatedException)
-        {
-            request.Fail(Failure.AnswerFailed);
-            throw;
-        }
-        catch (Exception e) when (e is not InvariantViolatedException)
-        {
-            Fail(request, e);
-        }
-    }
-
-    private void Run(QueryRequest request)
-    {
-        if (_state.AppliedUpTo < _recoveredUpTo)
-        {
-            request.Fail(Failure.ValueDamaged);
-            return;
-        }
-        try
-        {
-            request.Run(_state.Machine);
-        }
-        catch (DamagedValueException)
-        {
-            request.Fail(Failure.ValueDamaged); // The repair reports the damage.
-        }
-        catch (InvariantViolatedException)
-        {
-            request.Fail(Failure.Stopped);
-            throw;
-        }
-        catch (Exception e) when (e is not InvariantViolatedException)
-        {
-            Fail(request, e);
-        }
-    }
-
-    private void Fail(NodeRequest request, Exception why)
-    {
-        _node.Observer.RequestFailed(why);
-        request.Fail(Failure.AnswerFailed);
     }
 }

@@ -42,16 +42,14 @@ internal sealed class CoreActor
     private readonly SnapshotExchange _snapshots;
     private readonly ValueExchange _values;
     private readonly OwnStalls _stalls;
+    private readonly ApplyFeed _feed;
     private readonly Succession _succession;
     private readonly LoadGauge _load = new();
     private readonly PacketCopier _copier = new();
     private readonly TimeSpan _formingPatience;
     private DivergenceExchange _divergence;
-    private ApplyBatch _batch = new();
     private string? _space;
     private string? _damage;
-    private long _decidedBytes;
-    private long _readsHandedOn;
 
     public CoreActor(NodeContext node, LogHost host, MembershipExchange membership, SnapshotExchange snapshots)
     {
@@ -69,6 +67,7 @@ internal sealed class CoreActor
         _snapshots = snapshots;
         _values = new ValueExchange(node, host, snapshots);
         _stalls = new OwnStalls(node, host, _values);
+        _feed = new ApplyFeed(node, host, _stalls);
         _succession = new Succession(node, host, _stalls);
         _disks = new DiskSpaceExchange(_options, _peers);
         UseConfiguration();
@@ -106,7 +105,7 @@ internal sealed class CoreActor
     public long CommandsGivenUp => _commands.GivenUp;
 
     /// <summary>Reads that wait for the leader's answer here, or for decrees at the apply actor.</summary>
-    private long WaitingReads => _reads.Count + _readsHandedOn - _sessions.ReadsEnded;
+    private long WaitingReads => _reads.Count + _feed.WaitingReads;
 
     /// <summary>
     /// How long a request waits for a leader. Until the cluster bootstrap is complete, requests fail earlier, so that
@@ -118,10 +117,6 @@ internal sealed class CoreActor
     private bool IsActive => _membership.Own.IsActive;
 
     private bool HasRoom => _host.CanTakeInput && !_commands.IsHeld;
-
-    private bool IsApplyBehind =>
-        _host.ChosenUpTo.Number >= _sessions.AppliedUpTo + (ulong)_options.UnappliedSlotsMax
-        || _decidedBytes - _sessions.AppliedBytes >= _options.UnappliedBytesMax;
 
     /// <summary>One turn.</summary>
     /// <returns>When the next turn is due if no input comes.</returns>
@@ -161,7 +156,7 @@ internal sealed class CoreActor
         {
             read.Fail(Failure.NotServing);
         }
-        _batch.FailAll(Failure.Stopped);
+        _feed.Batch.FailAll(Failure.Stopped);
     }
 
     /// <summary>
@@ -185,7 +180,7 @@ internal sealed class CoreActor
         {
             return Instant.Never;
         }
-        _commands.IsHeld = IsApplyBehind;
+        _commands.IsHeld = _feed.IsApplyBehind;
         _values.Turn(now);
         var more = TakePeerEvents(now);
         _membership.Turn(now, mayWaitForDisk);
@@ -206,7 +201,7 @@ internal sealed class CoreActor
         var items = _host.Output.Records.Count + _host.Output.Decrees.Count + Waiting;
         if (_host.IsLeading && !_host.HasNextConfiguration)
         {
-            PostBatch(now); // The apply actor answers clients while this thread sends Chosen to the peers.
+            _feed.Post(now); // The apply actor answers clients while this thread sends Chosen to the peers.
         }
         _host.EndTurn(now);
         _load.Add(now, items, _host.SentBytes);
@@ -216,13 +211,13 @@ internal sealed class CoreActor
             _membership.Reconfigured();
         }
         _snapshots.Offer(now);
-        PostBatch(now); // After a change of members, because a linearizable read must see the new list.
+        _feed.Post(now); // After a change of members, because a linearizable read must see the new list.
         _queues.Commands.BytesTaken = _commands.Bytes + _held.Bytes;
         ReportAlarms();
         next = Instant.Min(next, _commands.Next(now));
         next = _held.Count > 0 ? Instant.Min(next, now + HeldTick) : next;
         next = _reads.Count > 0 ? Instant.Min(next, now + ReadTick) : next;
-        more |= _batch.HasWork(_sessions.Session) || _queues.Reads.Count > 0 || _node.Members.AwaitsValueFormat;
+        more |= _feed.HasWork || _queues.Reads.Count > 0 || _node.Members.AwaitsValueFormat;
         return more ? Instant.Min(next, now + BusyTick) : next;
     }
 
@@ -240,9 +235,9 @@ internal sealed class CoreActor
         _sessions.LinkProgress = _host.LinkProgress;
         _succession.Turn(now);
         _host.IsElectable = _succession.IsElectable(now);
-        var snapshotsNext = _snapshots.Turn(now, _batch, HasRoom || _values.IsStalled);
+        var snapshotsNext = _snapshots.Turn(now, _feed.Batch, HasRoom || _values.IsStalled);
         _host.CatchUpPaused = _queues.Batches.Count > _queues.Batches.Limit / 2 || _snapshots.IsReceiving;
-        _commands.Turn(now, _batch);
+        _commands.Turn(now, _feed.Batch);
         while (_queues.LeadershipTransfers.TryTake(out var to))
         {
             _host.TransferLeadership(now, to);
@@ -254,23 +249,7 @@ internal sealed class CoreActor
         }
         var next = Instant.Min(Instant.Min(_host.Finish(now, _node.Draws.Next()), leasesNext), snapshotsNext);
         HearEvents(now);
-        _batch.Decrees.AddRange(_host.Output.Decrees);
-        foreach (var decree in _host.Output.Decrees)
-        {
-            _decidedBytes += decree.Decree.Value.Length;
-        }
-        foreach (var statement in _host.Output.ChosenStatements)
-        {
-            _batch.Add(statement);
-        }
-        foreach (var ready in _host.Output.Reads)
-        {
-            if (_reads.TryEnd(ready.Request, out var reads, out var since))
-            {
-                _batch.Reads.Add(new ReadBatch(ready.Index, reads, since));
-                _readsHandedOn += reads.Count;
-            }
-        }
+        _feed.TakeOutput(_reads);
         return _reads.CanBegin ? now : next;
     }
 
@@ -410,7 +389,7 @@ internal sealed class CoreActor
             // Commands that free space are sent, because other members may have room for them.
             if (room == CommandRoom.Enough || !_node.Service.TakesSpace(write.Command.Span))
             {
-                _commands.Add(write, now, _batch);
+                _commands.Add(write, now, _feed.Batch);
             }
             else if (room == CommandRoom.Soon)
             {
@@ -435,20 +414,9 @@ internal sealed class CoreActor
         }
         while (room == CommandRoom.Enough && _commands.HasRoom && _held.TryTake(out var write))
         {
-            _commands.Add(write, now, _batch);
+            _commands.Add(write, now, _feed.Batch);
         }
         _held.Expire(now);
-    }
-
-    private void PostBatch(Instant now)
-    {
-        _node.Leadership.Leader = _host.IsLeading ? _host.LeaderBallot : Ballot.None;
-        _batch.PostedAt = now;
-        if (_batch.HasWork(_sessions.Session) && _queues.Batches.TryPost(_batch))
-        {
-            _stalls.BatchPosted();
-            _batch = _queues.Spent.TryTake(out var spent) ? spent : new ApplyBatch();
-        }
     }
 
     private void ReportAlarms()
