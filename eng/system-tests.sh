@@ -81,7 +81,8 @@ test_the_system() {
   build_beside Synod.slnx check_sources || return
   publish_executable 5 &
   executable=$!
-  read -rd '' -a projects < <(sort -u <(projects_with System) <(projects_with Slow) | without "$end_to_end" "$console")
+  read -rd '' -a projects < <(sort -u <(projects_with System) <(projects_with Slow) |
+    without "$end_to_end" "$console")
   run_lanes 2 '(Category=System|Category=Slow)&Category!=Long' "${projects[@]+"${projects[@]}"}"
   wait "$executable" || return
   use_published_executable
