@@ -196,6 +196,10 @@ internal sealed class CoreActor
         {
             _commands.ExpireUnnumbered(now, Patience);
         }
+        if (!_membership.PassesReleaseGuard())
+        {
+            return Instant.Never;
+        }
         _reads.Expire(now, Patience, Failure.NoLeader);
         _leaderQueries.Expire(now);
         var items = _host.Output.Records.Count + _host.Output.Decrees.Count + Waiting;

@@ -30,7 +30,6 @@ internal sealed class MembershipExchange
     private readonly Slot _durableAtStart;
     private Instant _decideAt;
     private Instant _viewExpiresAt;
-    private string? _refusal;
 
     public MembershipExchange(NodeContext node, LogHost host, DataDirectory directory)
     {
@@ -52,7 +51,7 @@ internal sealed class MembershipExchange
     public OwnMembership Own { get; }
 
     /// <summary>Why the node must stop, or null.</summary>
-    public string? Fault => Own.Fault ?? _refusal;
+    public string? Fault => Own.Fault ?? _releases.Refusal;
 
     /// <summary>The list of the replica's configuration; null while the log catches up with a newer list.</summary>
     private MemberList? Current => _board.List is { } list && list.Number == _host.Configuration.Number ? list : null;
@@ -177,18 +176,21 @@ internal sealed class MembershipExchange
         _changes.Stop();
     }
 
-    /// <summary>Until this process has its session, the announcements of the others can be outdated.</summary>
-    private void CheckReleases()
+    /// <summary>
+    /// Whether the releases of the members allow this node to go on. Call it before a turn sends its messages, because
+    /// the session that shows the present announcements also releases the first commands.
+    /// </summary>
+    public bool PassesReleaseGuard()
     {
-        if (_node.Options.Group == 0 && _node.Sessions.Session != 0 && _releases.HasPredecessor)
+        if (!_releases.HasDecided && _node.Options.Group == 0 && _node.Sessions.Session != 0)
         {
-            _refusal ??= _releases.RefusalOf(_node.Sessions.MembersOf(_board.List));
+            _releases.Decide(_node.Sessions.MembersOf(_board.List));
         }
+        return _releases.Refusal is null;
     }
 
     private void Decide(Instant now)
     {
-        CheckReleases();
         _watch.Notice(_host.Configuration.Number);
         var view = _board.View = Current is { } list && _host.WayToLeader != NodeId.None ? ViewOf(now, list) : null;
         if (view is not null || now >= _viewExpiresAt)

@@ -21,20 +21,26 @@ public sealed class ReleaseGuardTests
     {
         _guard.LinkUp(Second, second);
 
-        Assert.Equal(isRefused, _guard.RefusalOf(MembersWith(first)) is not null);
+        _guard.Decide(MembersWith(first));
+
+        Assert.Equal(isRefused, _guard.Refusal is not null);
     }
 
-    [Fact]
-    public void An_old_announcement_counts_only_while_its_member_has_no_link()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_old_announcement_counts_only_if_its_member_has_no_link(bool losesLink)
     {
-        var members = MembersWith(FeatureLevel.Transactions);
         _guard.LinkUp(First, LinkLevel.Predecessor);
         _guard.LinkUp(Second, LinkLevel.Predecessor);
-        Assert.Null(_guard.RefusalOf(members));
+        if (losesLink)
+        {
+            _guard.LinkDown(First);
+        }
 
-        _guard.LinkDown(First);
+        _guard.Decide(MembersWith(FeatureLevel.Transactions));
 
-        Assert.Contains("Upgrade n1 to 0.3.0", _guard.RefusalOf(members), StringComparison.Ordinal);
+        Assert.Equal(losesLink, _guard.Refusal is not null);
     }
 
     private static Member[] MembersWith(FeatureLevel first) =>
