@@ -17,6 +17,16 @@ public sealed class BatchTests
     }
 
     [Fact]
+    public void The_command_of_a_failure_repeats_the_length_of_its_faults()
+    {
+        var kind = Of("sample", static _ => SeedResult.Failed("wrong"));
+
+        var batch = Batch.Run(kind, new SeedRange(7, 1), length: 10);
+
+        Assert.Equal(["./test.sh --seed sample 7 --length 10\n    wrong"], batch.Complaints);
+    }
+
+    [Fact]
     public void An_exception_fails_only_its_seed()
     {
         var kind = Of("sample", static seed => seed == 2 ? throw new InvalidOperationException("a check") : Passed());

@@ -35,6 +35,7 @@ internal static class Commands
             Description = "The first seed. Without it, the seeds of the tests run.",
             Arity = ArgumentArity.ZeroOrOne,
         };
+        seed.Validators.Add(RequireSeed);
         var seeds = Positive("--seeds", "The number of seeds.", 1);
         var length = Positive(
             "--length", "How many times as long the faults last. Not every kind of world uses it.", 1);
@@ -43,13 +44,23 @@ internal static class Commands
         command.SetAction(given =>
         {
             var kind = WorldKinds.Named(given.GetRequiredValue(world));
-            var range = given.GetValue(seed) is { } first ? new SeedRange(first, given.GetValue(seeds)) : kind.Batch;
+            var range = given.GetValue(seed) is null && given.GetResult(seeds) is null or { Implicit: true }
+                ? kind.Batch
+                : new SeedRange(given.GetValue(seed) ?? kind.Batch.First, given.GetValue(seeds));
             if (given.GetValue(trace) is not null && range.Count > 1)
             {
                 Console.Error.WriteLine("--trace needs a single seed.");
                 return 2;
             }
-            return Report(Batch.Run(kind, range, given.GetValue(length), given.GetValue(trace)));
+            try
+            {
+                return Report(Batch.Run(kind, range, given.GetValue(length), given.GetValue(trace)));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                Console.Error.WriteLine($"The trace cannot be written: {e.Message}");
+                return 2;
+            }
         });
         return command;
     }
@@ -119,6 +130,14 @@ internal static class Commands
             }
         });
         return option;
+    }
+
+    private static void RequireSeed(ArgumentResult given)
+    {
+        if (given.Tokens is [var token] && !ulong.TryParse(token.Value, out _))
+        {
+            given.AddError($"A seed is a whole number, and not \"{token.Value}\".");
+        }
     }
 
     private static void RequireWorlds(ArgumentResult given)

@@ -68,6 +68,7 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
             var offset = world.Chance.Below(Math.Min(Medium.Snapshot(file).Length, 600));
             if (!CouldBeTornByCrash(file, offset))
             {
+                world.Scheduler.Say($"{id} has damage at byte {offset} of {file}");
                 _isDamaged = true;
                 Medium.Rot(file, offset, bits: 0x10);
             }
@@ -77,6 +78,7 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
 
     public void Restart(bool losesPower)
     {
+        world.Scheduler.Say(losesPower ? $"{id} starts after a power failure" : $"{id} starts");
         (losesPower ? (Action)Medium.LosePower : Medium.KillProcess)();
         (_member, _lives) = (null, _lives + 1);
         _waiting.Clear();
@@ -109,6 +111,10 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
 
     public void Receive(object message)
     {
+        if (world.Scheduler.IsRead && _member is not null)
+        {
+            world.Scheduler.Say($"{id} gets {message}");
+        }
         switch (_member, message)
         {
             case ({ } member, Prepare prepare):
@@ -179,6 +185,7 @@ internal sealed class DecreeMember(DecreeWorld world, NodeId id, bool usesJourna
         {
             _member = null;
             Stops++;
+            world.Scheduler.Say($"{id} stops: {store.Fault}");
             return;
         }
         if (isIdle)

@@ -33,7 +33,7 @@ internal sealed class Batch
             throw new ArgumentException($"A trace needs one seed, and not {seeds.Count}.", nameof(tracePath));
         }
         using var trace = tracePath is null ? null : new StreamWriter(tracePath);
-        var tally = new Tally(kind);
+        var tally = new Tally(kind, length);
         var oneByOne = Partitioner.Create(seeds.All, EnumerablePartitionerOptions.NoBuffering);
         Parallel.ForEach(oneByOne, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
         {

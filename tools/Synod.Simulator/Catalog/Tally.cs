@@ -1,7 +1,9 @@
 namespace Synod.Simulator.Catalog;
 
 /// <summary>The sum of the seeds that a kind of world has run.</summary>
-internal sealed class Tally(WorldKind kind)
+/// <param name="kind">The kind.</param>
+/// <param name="length">See <see cref="SeedRun.Length"/>.</param>
+internal sealed class Tally(WorldKind kind, int length = 1)
 {
     /// <summary>Fresh seeds can miss a rare situation by chance, so there must be more than in the batch.</summary>
     private const int FreshBatchesMin = 5;
@@ -35,7 +37,7 @@ internal sealed class Tally(WorldKind kind)
         }
         else
         {
-            _failures.Add(new SeedFailure(kind, seed, result.Plan, result.Violations));
+            _failures.Add(new SeedFailure(seed, kind.CommandOf(seed, length), result.Plan, result.Violations));
         }
         foreach (var situation in result.Situations)
         {
@@ -49,12 +51,12 @@ internal sealed class Tally(WorldKind kind)
 }
 
 /// <summary>A seed whose world has shown something wrong.</summary>
-internal sealed record SeedFailure(WorldKind Kind, ulong Seed, string Plan, IReadOnlyList<string> Violations)
+internal sealed record SeedFailure(ulong Seed, string Command, string Plan, IReadOnlyList<string> Violations)
 {
     private const int ViolationsShown = 5;
 
     /// <summary>The command that repeats the seed. A shell takes the plan for a comment.</summary>
-    public string CommandWithPlan => Plan.Length == 0 ? Kind.CommandOf(Seed) : $"{Kind.CommandOf(Seed)}  # {Plan}";
+    public string CommandWithPlan => Plan.Length == 0 ? Command : $"{Command}  # {Plan}";
 
     public override string ToString() =>
         string.Join("\n    ", Violations.Take(ViolationsShown).Prepend(CommandWithPlan));

@@ -25,5 +25,6 @@ internal sealed record WorldKind(string Name, string Summary, Func<SeedRun, Seed
         }
     }
 
-    public string CommandOf(ulong seed) => $"./test.sh --seed {Name} {seed}";
+    public string CommandOf(ulong seed, int length = 1) =>
+        $"./test.sh --seed {Name} {seed}" + (length == 1 ? "" : $" --length {length}");
 }
