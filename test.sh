@@ -18,12 +18,13 @@ usage: ./test.sh                   Unit tests, the explorer, the simulator and r
        ./test.sh --quick           The tests of what you changed and of its direct users, and a minute of simulation.
        ./test.sh PROJECT [FILTER]  One test project, or its tests whose names contain FILTER.
        ./test.sh --system          Format, lint, the native executable, packages, the browser, clients of other
-                                   languages, and the tests that need root. It installs what they need, with sudo.
+                                   languages, the slowest unit tests, and the tests that need root. It installs what
+                                   they need, with sudo.
        ./test.sh --long [PART...]  Slow tests, in parts. "--long --list" names them. Without a part, all run.
        ./test.sh --soak MINUTES [WORLD...]
                                    Fresh seeds of the simulator, on the last commit and at the lowest priority.
                                    It keeps artifacts/soak/summary.txt current.
-       ./test.sh --seed WORLD [SEED] [--seeds N] [--trace FILE]
+       ./test.sh --seed WORLD [SEED] [--seeds N] [--length N] [--trace FILE]
                                    Repeats seeds of one world. Without arguments, it names the worlds.
 
 PROJECT is a name or a folder: paxos, api.etcd, endtoend, Synod.Paxos.Tests, src/Core/Synod.Paxos.

@@ -312,8 +312,8 @@ def main() -> int:
     per_area = max(DRAWN_PER_AREA, end + end // 8)
     folder = folder_of(options.seed, per_area)
     listing = folder / "mutated" / "mutants.json"
-    if options.report and not listing.exists():
-        sys.exit("There are no results for this seed and these sources. Run without --report first.")
+    if (options.report or options.again) and not listing.exists():
+        sys.exit("There are no results for this sample and these sources. Run without --report and --again first.")
     if not options.report:
         listing.parent.mkdir(parents=True, exist_ok=True)
         if not options.no_build:
