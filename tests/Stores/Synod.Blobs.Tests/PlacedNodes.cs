@@ -135,6 +135,9 @@ internal sealed class PlacedNodes
         /// <summary>Runs before each request to its registers. It can make the request fail.</summary>
         public Func<RegisterRequest, RegisterFailure?> Before { get; set; } = static _ => null;
 
+        /// <summary>Whether the next change never reaches its registers, and gets no answer.</summary>
+        public Func<bool> DropsChange { get; set; } = static () => false;
+
         public string? Fault => null;
 
         public void Link(Member peer, PeerEventKind kind)
@@ -148,6 +151,10 @@ internal sealed class PlacedNodes
 
         public void Submit(RegisterRequest request)
         {
+            if (request is ChangeRequest && DropsChange())
+            {
+                return;
+            }
             if (Before(request) is { } failure)
             {
                 request.Fail(failure);

@@ -97,6 +97,22 @@ public sealed class RelayedWriteTests
         Assert.Equal(BlobFailure.Unknown, Assert.Throws<BlobException>(() => Set(Learner, null)).Failure);
     }
 
+    /// <summary>All further updates of the key on that member wait meanwhile, also those of the ledger.</summary>
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(2, 7)]
+    public void A_write_whose_packet_is_dropped_is_repeated_soon(int drops, int simulatedSecondsMax)
+    {
+        Set(Voter, "old");
+        _cluster.Members.ForEach(voter => voter.DropsChange = () => drops-- > 0);
+        var began = Learner.Node.Actor.Now;
+
+        Set(Learner, "new");
+
+        Assert.InRange((Learner.Node.Actor.Now - began).TotalSeconds, 2, simulatedSecondsMax);
+        Assert.Equal("new", Get());
+    }
+
     private static ObjectRecord RecordOf(string? tag) => tag is null
         ? ObjectRecord.Empty
         : ObjectRecord.Empty.With(new ObjectVersion(ObjectVersion.NullId, PlacedNodes.Bucket.Created) { ETag = tag });

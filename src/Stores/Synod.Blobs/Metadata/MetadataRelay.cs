@@ -25,12 +25,17 @@ internal sealed class MetadataRelay(BlobNode node)
     public bool IsNeeded => node.Placement.IsOn && !node.Members.Voters.IsVoter(node.Environment.Self);
 
     /// <summary>Takes a request unless the cluster has no relay. Any thread may call it.</summary>
-    public bool TrySubmit(RegisterRequest request)
+    /// <param name="request">The request.</param>
+    /// <param name="patience">
+    /// After this time, the outcome of a change is unknown. By default it waits as long as the voter may work on it.
+    /// </param>
+    public bool TrySubmit(RegisterRequest request, TimeSpan? patience = null)
     {
         var isOn = node.Placement.IsOn;
         if (isOn)
         {
-            node.Actor.Post(_ => node.Actor.Start(() => RunAsync(request)), null);
+            var forChange = patience ?? node.Options.TransferTimeout;
+            node.Actor.Post(_ => node.Actor.Start(() => RunAsync(request, forChange)), null);
         }
         return isOn;
     }
@@ -77,9 +82,11 @@ internal sealed class MetadataRelay(BlobNode node)
         }
     }
 
-    private async Task RunAsync(RegisterRequest request)
+    private async Task RunAsync(RegisterRequest request, TimeSpan patienceForChange)
     {
-        var failure = ++_requests > RequestsMax ? RegisterFailure.TooManyRequests : await AskVotersAsync(request);
+        var failure = ++_requests > RequestsMax
+            ? RegisterFailure.TooManyRequests
+            : await AskVotersAsync(request, patienceForChange);
         _requests--;
         if (failure is not null)
         {
@@ -87,14 +94,14 @@ internal sealed class MetadataRelay(BlobNode node)
         }
     }
 
-    private async Task<RegisterFailure?> AskVotersAsync(RegisterRequest request)
+    private async Task<RegisterFailure?> AskVotersAsync(RegisterRequest request, TimeSpan patienceForChange)
     {
         var deadline = node.Actor.Now + node.Options.TransferTimeout;
         for (var attempt = 1; node.Actor.Now < deadline; attempt++)
         {
             var (voters, choice) = (node.Members.Voters.Voters, _choice);
-            // A packet can be dropped. Only a change must wait for as long as the voter may work on it.
-            var patience = request is ChangeRequest ? node.Options.TransferTimeout : node.Options.ResendAfter * attempt;
+            // A packet can be dropped, and a read can safely be repeated.
+            var patience = request is ChangeRequest ? patienceForChange : node.Options.ResendAfter * attempt;
             var failure = await AskAsync(voters[(int)(choice % voters.Count)], request, node.Actor.Now + patience);
             var mayHaveRoomElsewhere = failure == RegisterFailure.NoSpace && attempt < voters.Count;
             if (failure is not (RegisterFailure.NotServing or RegisterFailure.NoQuorum or RegisterFailure.Unknown)

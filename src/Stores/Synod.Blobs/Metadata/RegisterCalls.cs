@@ -21,13 +21,15 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
 
     public async Task<bool> WriteAsync(
         string key, ReadOnlyMemory<byte> payload, ulong expected = CompareAndSet.AnyVersion,
-        bool ignoresMemoryLimit = false) =>
-        !(await ChangeAsync(key, CompareAndSet.Encode(expected, payload.Span), ignoresMemoryLimit)).IsEmpty;
+        bool ignoresMemoryLimit = false, TimeSpan? patience = null) =>
+        !(await ChangeAsync(key, CompareAndSet.Encode(expected, payload.Span), ignoresMemoryLimit, patience)).IsEmpty;
 
     /// <summary>Returns the outcome. It is empty if nothing was written.</summary>
-    public Task<ReadOnlyMemory<byte>> ChangeAsync(string key, byte[] change, bool ignoresMemoryLimit = false) =>
+    /// <remarks>The patience is that of <see cref="MetadataRelay.TrySubmit"/>.</remarks>
+    public Task<ReadOnlyMemory<byte>> ChangeAsync(
+        string key, byte[] change, bool ignoresMemoryLimit = false, TimeSpan? patience = null) =>
         CallAsync<ReadOnlyMemory<byte>>(
-            end => new Change(key, change, end) { IgnoresMemoryLimit = ignoresMemoryLimit });
+            end => new Change(key, change, end) { IgnoresMemoryLimit = ignoresMemoryLimit }, patience);
 
     /// <summary>Sends the unchanged payload to all acceptors, unless another write comes first.</summary>
     public async Task RewriteAsync(string key)
@@ -133,11 +135,11 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
         throw new BlobException(BlobFailure.Busy, "Too many requests change this key at the same time.");
     }
 
-    private async Task<T> CallAsync<T>(Func<Call<T>, RegisterRequest> create)
+    private async Task<T> CallAsync<T>(Func<Call<T>, RegisterRequest> create, TimeSpan? patience = null)
     {
         var end = new Call<T>(relay);
         var request = create(end);
-        if (relay?.IsNeeded != true || !relay.TrySubmit(request))
+        if (relay?.IsNeeded != true || !relay.TrySubmit(request, patience))
         {
             registers.Submit(request);
         }

@@ -22,7 +22,7 @@ internal sealed class RelayedWrite(BlobNode node, string key, ReadOnlyMemory<byt
             }
             version = occupied.Version;
         }
-        if (await TryWriteAsync(version) is { } isWritten)
+        if (await TryWriteAsync(version, attempt: 1) is { } isWritten)
         {
             return isWritten;
         }
@@ -68,20 +68,22 @@ internal sealed class RelayedWrite(BlobNode node, string key, ReadOnlyMemory<byt
     {
         // A register can become empty again, so a write that expects an empty one is not repeated.
         var isWritten = version == 0 ? false : default(bool?);
-        for (var attempt = 1; isWritten is null && attempt < AttemptsMax; attempt++)
+        for (var attempt = 2; isWritten is null && attempt <= AttemptsMax; attempt++)
         {
-            isWritten = await TryWriteAsync(version);
+            isWritten = await TryWriteAsync(version, attempt);
         }
         return isWritten is { } known && (known
             || (await node.Registers.ReadAsync(key)).Payload.GetValueOrDefault().Span.SequenceEqual(payload.Span));
     }
 
     /// <summary>Returns null if the outcome is unknown.</summary>
-    private async Task<bool?> TryWriteAsync(ulong version)
+    private async Task<bool?> TryWriteAsync(ulong version, int attempt)
     {
+        // A packet can be dropped, and all updates of the key on this node wait. So only the last attempt waits long.
+        TimeSpan? patience = version != 0 && attempt < AttemptsMax ? node.Options.ResendAfter * attempt : null;
         try
         {
-            return await node.Registers.WriteAsync(key, payload, version, ignoresMemoryLimit);
+            return await node.Registers.WriteAsync(key, payload, version, ignoresMemoryLimit, patience);
         }
         catch (BlobException e) when (e.Failure == BlobFailure.Unknown)
         {
