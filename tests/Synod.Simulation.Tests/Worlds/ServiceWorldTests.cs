@@ -11,6 +11,10 @@ public sealed class ServiceWorldTests(ITestOutputHelper output)
         TestSeeds.RunBatch(NodeWorlds.Breakdowns, output);
 
     [Fact]
+    public void A_file_with_unsynced_writes_can_lose_its_end() =>
+        Assert.Empty(NodeWorlds.Breakdowns.Run(new SeedRun(355890016267)).Violations);
+
+    [Fact]
     public void Transactions_and_messages_survive_a_careless_operator() =>
         TestSeeds.RunBatch(NodeWorlds.Services, output);
 

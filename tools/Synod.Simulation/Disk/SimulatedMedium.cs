@@ -147,8 +147,25 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     }
 
     /// <summary>A file loses its end without anybody having asked.</summary>
-    public void Cut(string name, int length) => _files[name] = new Image(
-        new FileImage(_files[name].Cache.ToArray(0, length)), new FileImage(_files[name].Medium.ToArray(0, length)));
+    public void Cut(string name, int length)
+    {
+        var image = _files[name];
+        _files[name] = new Image(
+            new FileImage(image.Cache.ToArray(0, length)), new FileImage(image.Medium.ToArray(0, length)));
+        // Otherwise the next crash would replay these writes beyond the new end.
+        foreach (var ranges in new[] { _unsynced, _forgotten })
+        {
+            ranges.RemoveAll(range => range.Name == name && range.Offset >= length);
+            for (var i = 0; i < ranges.Count; i++)
+            {
+                var range = ranges[i];
+                if (range.Name == name && range.Offset + range.Bytes.Length > length)
+                {
+                    ranges[i] = range with { Bytes = range.Bytes[..(int)(length - range.Offset)] };
+                }
+            }
+        }
+    }
 
     /// <summary>A file vanishes without anybody having asked.</summary>
     public void Lose(string name) => Remove(name);
