@@ -106,9 +106,6 @@ internal sealed class NodeStorage
         new SnapshotBuilder(_node.Options, _snapshots, _node.State),
         _chosen!, _deferred);
 
-    /// <summary>Why the file of <see cref="ChosenFile"/> cannot be written, or null.</summary>
-    public string? ChosenFileTrouble => _chosen?.Trouble;
-
     /// <summary>One turn of the journal actor.</summary>
     /// <param name="now">The instant of the turn.</param>
     /// <param name="isStopping">The node stops: the journal writes what it was given, and a snapshot that is being

@@ -35,12 +35,11 @@ public sealed record NodeEnvironment(
 /// </remarks>
 public sealed class StateMachineNode : IServiceHost
 {
-    private static readonly TimeSpan AfterFaultTick = TimeSpan.FromMilliseconds(1);
-
     private readonly NodeContext _node;
     private readonly NodeQueues _queues;
     private readonly DataDirectory _directory;
     private readonly NodeStorage _storage;
+    private readonly NodeEnd _end;
     private readonly Func<Instant, Instant> _coreTurn;
     private readonly Func<Instant, Instant> _lightCoreTurn;
     private readonly Func<Instant, Instant> _journalTurn;
@@ -49,9 +48,6 @@ public sealed class StateMachineNode : IServiceHost
     private CoreActor? _core;
     private ApplyActor? _apply;
     private NodeStatus _status;
-    private string? _chosenFileTrouble;
-    private FaultReport? _fault;
-    private volatile bool _isStopping;
     private bool _isFlushed;
 
     /// <summary>Builds a node. It reads and sends nothing yet.</summary>
@@ -69,10 +65,11 @@ public sealed class StateMachineNode : IServiceHost
             new ReplicatedState(options.Group, state),
             new SplitMix64(environment.Seed), environment.Wakes);
         _queues = _node.Queues;
+        _end = new NodeEnd(environment.Observer, environment.Wakes);
         _storage = new NodeStorage(_node, environment.Journal, _directory.Record!);
-        _coreTurn = now => IsEnding ? StopCore(now) : EndCoreTurn(now, _core!.Turn(now));
-        _lightCoreTurn = now => IsEnding ? now : EndCoreTurn(now, _core!.LightTurn(now));
-        _journalTurn = now => Fault is null ? _storage.Turn(now, _isStopping) : Instant.Never;
+        _coreTurn = now => _end.IsEnding ? StopCore(now) : EndCoreTurn(now, _core!.Turn(now));
+        _lightCoreTurn = now => _end.IsEnding ? now : EndCoreTurn(now, _core!.LightTurn(now));
+        _journalTurn = now => Fault is null ? _storage.Turn(now, _end.IsStopping) : Instant.Never;
         _applyTurn = TurnApply;
         _status = new NodeStatus(options.Self, NodeId.None, Ballot.None, Slot.Zero, Slot.Zero, false, null);
     }
@@ -85,7 +82,7 @@ public sealed class StateMachineNode : IServiceHost
             // The core replaces the picture as a whole. A fault is not part of it, so that no later picture can hide
             // the fault.
             var picture = Volatile.Read(ref _status);
-            return IsEnding ? picture with { Serving = false, Fault = Fault } : picture;
+            return _end.IsEnding ? picture with { Serving = false, Fault = Fault } : picture;
         }
     }
 
@@ -99,10 +96,10 @@ public sealed class StateMachineNode : IServiceHost
     public MemberBoard Membership => _node.Members;
 
     /// <summary>Why the node stopped, or null.</summary>
-    public string? Fault => Volatile.Read(ref _fault)?.Why;
+    public string? Fault => _end.Fault;
 
     /// <summary>The exception that caused the fault, or null. It is set together with the fault.</summary>
-    public Exception? FaultCause => Volatile.Read(ref _fault)?.Cause;
+    public Exception? FaultCause => _end.FaultCause;
 
     /// <summary>The replicated state; may be read only between turns of the apply actor.</summary>
     public ReplicatedState State => _node.State;
@@ -144,8 +141,6 @@ public sealed class StateMachineNode : IServiceHost
     Ballot IServiceHost.LeaderBallot => _node.Leadership.Leader;
 
     int IServiceHost.Arrivals => _node.Leadership.Arrivals;
-
-    private bool IsEnding => _isStopping || Fault is not null;
 
     /// <summary>The last round trip to a peer.</summary>
     public TimeSpan RoundTripOf(NodeId peer) => _host?.RoundTripOf(peer) ?? TimeSpan.Zero;
@@ -201,16 +196,10 @@ public sealed class StateMachineNode : IServiceHost
     /// <summary>
     /// Stops serving. In the next turns every waiting request ends, and the journal writes what it was given.
     /// </summary>
-    public void Stop()
-    {
-        _isStopping = true;
-        Interlocked.MemoryBarrier(); // See Post.
-        _node.Wakes.Core();
-        _node.Wakes.Apply();
-    }
+    public void Stop() => _end.Stop();
 
     /// <summary>Ends a node whose recovery cannot be completed. It refuses all requests, and needs no turns.</summary>
-    public void Abort(Exception cause) => SetFault(cause.Message, cause);
+    public void Abort(Exception cause) => _end.SetFault(cause.Message, cause);
 
     /// <summary>Submits a command.</summary>
     public void Submit(CommandRequest request)
@@ -223,7 +212,7 @@ public sealed class StateMachineNode : IServiceHost
         {
             request.Fail(Failure.TooManyRequests);
         }
-        else if (IsEnding)
+        else if (_end.IsEnding)
         {
             while (_queues.Commands.TryTake(out var late)) // As in Post.
             {
@@ -239,7 +228,7 @@ public sealed class StateMachineNode : IServiceHost
         {
             Post(_queues.Reads, request);
         }
-        else if (!IsEnding && !Volatile.Read(ref _status).Serving)
+        else if (!_end.IsEnding && !Volatile.Read(ref _status).Serving)
         {
             // Before this node belongs to a cluster its own state is empty, and a client would take it for the
             // cluster's. Commands and linearizable reads need no such check, because they wait for a leader.
@@ -266,22 +255,22 @@ public sealed class StateMachineNode : IServiceHost
 
     /// <summary>One turn of the core actor.</summary>
     /// <returns>When the next turn is due if no input comes.</returns>
-    public Instant CoreTurn(Instant now) => Guarded(_coreTurn, now);
+    public Instant CoreTurn(Instant now) => _end.Guarded(_coreTurn, now);
 
     /// <summary>
     /// One turn of the core actor for a thread that has other work, such as the one that reads the sockets. The turn
     /// never waits for the disk. It does nothing unless the recent turns were small.
     /// </summary>
     /// <returns>When <see cref="CoreTurn"/> is due; <paramref name="now"/> if this turn has left work for it.</returns>
-    public Instant LightCoreTurn(Instant now) => Guarded(_lightCoreTurn, now);
+    public Instant LightCoreTurn(Instant now) => _end.Guarded(_lightCoreTurn, now);
 
     /// <summary>One turn of the journal actor.</summary>
     /// <returns>When the next turn is due if no input comes.</returns>
-    public Instant JournalTurn(Instant now) => Guarded(_journalTurn, now);
+    public Instant JournalTurn(Instant now) => _end.Guarded(_journalTurn, now);
 
     /// <summary>One turn of the apply actor.</summary>
     /// <returns>When the next turn is due if no input comes.</returns>
-    public Instant ApplyTurn(Instant now) => Guarded(_applyTurn, now);
+    public Instant ApplyTurn(Instant now) => _end.Guarded(_applyTurn, now);
 
     bool IServiceHost.TryProposeAsLeader(Ballot leader, ReadOnlyMemory<byte> command)
     {
@@ -294,7 +283,7 @@ public sealed class StateMachineNode : IServiceHost
     /// <summary>The one place where a request is refused before it is queued.</summary>
     private bool IsRefused(NodeRequest request)
     {
-        if (IsEnding)
+        if (_end.IsEnding)
         {
             request.Fail(Failure.NotServing);
             return true;
@@ -313,7 +302,7 @@ public sealed class StateMachineNode : IServiceHost
         {
             request.Fail(Failure.TooManyRequests);
         }
-        else if (IsEnding)
+        else if (_end.IsEnding)
         {
             // The node has ended in between, and its actors may have emptied the mailbox for the last time. So the
             // thread that posts empties it as well. Posting is a full memory fence, so either the actors see the
@@ -329,7 +318,7 @@ public sealed class StateMachineNode : IServiceHost
     {
         if (_core!.Fault is { } fault)
         {
-            SetFault(fault);
+            _end.SetFault(fault);
             return now;
         }
         Publish();
@@ -350,50 +339,12 @@ public sealed class StateMachineNode : IServiceHost
 
     private Instant TurnApply(Instant now)
     {
-        if (IsEnding)
+        if (_end.IsEnding)
         {
             _apply!.Stop(Failure.Stopped);
             return Instant.Never;
         }
-        var next = _apply!.Turn(now);
-        if (_storage.ChosenFileTrouble != _chosenFileTrouble)
-        {
-            _chosenFileTrouble = _storage.ChosenFileTrouble;
-            _node.Observer.ChosenFile(_chosenFileTrouble);
-        }
-        return next;
-    }
-
-    /// <summary>
-    /// Any exception in a turn is a fault of the node. If only that actor stopped, the others would continue without
-    /// it, and clients would wait for answers that never come.
-    /// </summary>
-    private Instant Guarded(Func<Instant, Instant> turn, Instant now)
-    {
-        try
-        {
-            return turn(now);
-        }
-#pragma warning disable CA1031 // The exception is reported, and the node ends.
-        catch (Exception broken)
-#pragma warning restore CA1031
-        {
-            SetFault(broken.ToString(), broken);
-            // In its next turns the actor ends the waiting requests. Each request ends only once, even if its end
-            // method throws.
-            return now + AfterFaultTick;
-        }
-    }
-
-    private void SetFault(string why, Exception? cause = null)
-    {
-        // The exchange is a full memory fence: see Post.
-        if (Interlocked.CompareExchange(ref _fault, new(why, cause), null) is null)
-        {
-            _node.Observer.Fault(why);
-            _node.Wakes.Core();
-            _node.Wakes.Apply();
-        }
+        return _apply!.Turn(now);
     }
 
     private void Publish()
@@ -417,7 +368,4 @@ public sealed class StateMachineNode : IServiceHost
             });
         }
     }
-
-    /// <summary>One object, so that no thread sees a fault without its cause.</summary>
-    private sealed record FaultReport(string Why, Exception? Cause);
 }

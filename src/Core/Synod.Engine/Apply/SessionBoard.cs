@@ -20,7 +20,7 @@ internal sealed class SessionBoard(NodeOptions options)
     private long _readsEnded;
     private long _linkProgressTicks;
 
-    /// <summary>See <see cref="LogHost.LinkProgress"/>; written by the core.</summary>
+    /// <summary>See <see cref="LinkDelays.Progress"/>; written by the core.</summary>
     public TimeSpan LinkProgress
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _linkProgressTicks));

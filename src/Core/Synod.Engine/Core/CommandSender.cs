@@ -203,7 +203,7 @@ internal sealed class CommandSender(
     }
 
     /// <summary>The time of the turn without the delay of the link, in which a command cannot be answered.</summary>
-    private Instant BeforeDelay(Instant now) => now + -host.DelayToLeader.BeforeRepeat;
+    private Instant BeforeDelay(Instant now) => now + -host.Delays.ToLeader.BeforeRepeat;
 
     private void SendSilent(Instant now)
     {
@@ -223,7 +223,7 @@ internal sealed class CommandSender(
     {
         for (var s = _outstanding.First; s < _outstanding.Next; s++)
         {
-            if (!_outstanding.IsExpired(s, now, options.RequestTimeout + host.LinkProgress, out var failure))
+            if (!_outstanding.IsExpired(s, now, options.RequestTimeout + host.Delays.Progress, out var failure))
             {
                 if (_outstanding.CommandOf(s).Length > 0)
                 {

@@ -66,7 +66,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
         var (voters, isStalled) = (host.Configuration.Voters, stalls.Current != Stall.None);
         _stall.SampleCondition(now, isStalled);
         _choices.Sample(now, host.ChosenUpTo.Number, host.ChosenUpTo.Number + host.OpenSlots);
-        if (_choices.Wait >= (_timeout * SlowChoicePart) + host.LinkProgress)
+        if (_choices.Wait >= (_timeout * SlowChoicePart) + host.Delays.Progress)
         {
             _choicesSlowUntil = until;
         }

@@ -8,11 +8,20 @@ namespace Synod.Engine.Divergence;
 internal sealed class DivergenceExchange(
     NodeOptions options, Configuration configuration, Mailbox<EffectSumAt> own, IPeers peers, Slot begun)
 {
-    private readonly DivergenceJudge _judge = new(options.Self, [.. configuration.Voters.Union([options.Self])], begun);
     private readonly ByteWriter _packet = new(64);
+    private IReadOnlyList<NodeId> _members = configuration.Members;
+    private DivergenceJudge _judge = JudgeOf(options.Self, configuration, begun);
 
     /// <summary>Why this node must stop, or null.</summary>
     public string? Fault { get; private set; }
+
+    /// <summary>Begins the comparisons anew, because other voters form the majority from now on.</summary>
+    public void Reconfigure(Configuration next, Slot chosenUpTo)
+    {
+        Check.That(Fault is null);
+        _members = next.Members;
+        _judge = JudgeOf(options.Self, next, chosenUpTo);
+    }
 
     public void Turn()
     {
@@ -25,7 +34,7 @@ internal sealed class DivergenceExchange(
             }
             _packet.Clear();
             EffectSumPacket.Write(_packet, options.ClusterId, at);
-            foreach (var member in configuration.Members)
+            foreach (var member in _members)
             {
                 if (member != options.Self)
                 {
@@ -46,4 +55,7 @@ internal sealed class DivergenceExchange(
         Fault ??= _judge.Take(from, at);
         return true;
     }
+
+    private static DivergenceJudge JudgeOf(NodeId self, Configuration configuration, Slot begun) =>
+        new(self, [.. configuration.Voters.Union([self])], begun);
 }

@@ -46,7 +46,7 @@ public sealed class JoinRules(string name, string peerUrl)
     /// <summary>Why the node cannot take its place in the cluster of a report; null if it can.</summary>
     /// <param name="report">The report of a member.</param>
     /// <param name="own">See <see cref="OwnEntry"/>.</param>
-    /// <param name="needsQuorum">Whether files would be moved aside. They may be the best copy that is left.</param>
+    /// <param name="needsQuorum">Whether a journal would be moved aside. It may be the best copy left.</param>
     public string? Objection(ClusterReport report, MemberEntry? own, bool needsQuorum) =>
         report.List.Members.FirstOrDefault(m => m.Name == name && m != own) is { } namesake
             ? $"it has another member named {name}, at {namesake.PeerUrl}. Choose another --name, or move "

@@ -28,9 +28,6 @@ public sealed class LogHost
     /// </summary>
     private static readonly TimeSpan QuietBeforeRecord = TimeSpan.FromMilliseconds(1250);
 
-    private static readonly TimeSpan MeasureLinksEvery = TimeSpan.FromMilliseconds(10);
-
-    private readonly List<NodeId> _linked = [];
     private readonly Replica _replica;
     private readonly JournalMailboxes _journal;
     private readonly IPeers _peers;
@@ -38,7 +35,6 @@ public sealed class LogHost
     private readonly RecordOutbox _records;
     private readonly JournalReadBack _readBack;
     private Instant _recordChosenAt = Instant.Never;
-    private Instant _measureLinksAt;
     private ulong _configurationRecord;
     private volatile Configuration _durableConfiguration;
     private Slot _damagedUpTo;
@@ -56,6 +52,7 @@ public sealed class LogHost
         _replica = replica;
         _durableConfiguration = replica.Configuration;
         Output = output;
+        Delays = new LinkDelays(replica, peers);
         var batch = journal.Rent();
         // Otherwise a long command could stop the journal.
         Check.That(batch.Fits(RecordFieldsBytesMax + replica.CommandBytesMax));
@@ -167,43 +164,16 @@ public sealed class LogHost
     /// <inheritdoc cref="PacketOutbox.SentBytes"/>
     internal long SentBytes => _packets.SentBytes;
 
+    internal LinkDelays Delays { get; }
+
     /// <summary>A peer can be reached.</summary>
     public void LinkUp(Instant now, NodeId peer) => _replica.LinkUp(now, peer, Output);
-
-    /// <summary>Measures the links to a peer until they are lost. The member list can admit that peer later.</summary>
-    internal void Measure(NodeId peer)
-    {
-        _linked.Remove(peer);
-        _linked.Add(peer);
-    }
 
     /// <summary>A peer cannot be reached any more.</summary>
     public void LinkDown(Instant now, NodeId peer)
     {
-        _linked.Remove(peer);
+        Delays.Remove(peer);
         _replica.LinkDown(now, peer, Output);
-    }
-
-    /// <summary>The longest <see cref="LinkDelay.Progress"/> of the data lanes, which deadlines add.</summary>
-    internal TimeSpan LinkProgress { get; private set; }
-
-    /// <summary>The delay of the data lane on which commands leave for the leader.</summary>
-    internal LinkDelay DelayToLeader => _peers.DelayOf(WayToLeader, PeerLane.Data);
-
-    /// <summary>Passes the delays of the links to the replica. Call it before the timers of a turn.</summary>
-    internal void MeasureLinks(Instant now)
-    {
-        if (now < _measureLinksAt)
-        {
-            return;
-        }
-        (_measureLinksAt, LinkProgress) = (now + MeasureLinksEvery, TimeSpan.Zero);
-        foreach (var peer in _linked)
-        {
-            var data = _peers.DelayOf(peer, PeerLane.Data);
-            LinkProgress = data.Progress > LinkProgress ? data.Progress : LinkProgress;
-            _replica.SetDelay(peer, data, _peers.DelayOf(peer, PeerLane.Bulk));
-        }
     }
 
     /// <summary>Proposes a command; only a leader can.</summary>

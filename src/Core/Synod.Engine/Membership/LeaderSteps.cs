@@ -16,7 +16,7 @@ internal static class LeaderSteps
         view.Content?.WantedCopies is { } copies ? view.List.WithContentCopies(copies) : null;
 
     /// <summary>
-    /// Gives an empty data directory a new incarnation. A voter becomes a learner by the same decree, because it has
+    /// Gives an empty data directory a new incarnation. A voter loses its vote by the same decree, because it has
     /// lost its promises.
     /// </summary>
     private static MemberList? Admit(MembershipView view)

@@ -5,7 +5,7 @@ namespace Synod.Engine.Membership;
 
 /// <summary>
 /// The data directory that each connected peer has shown, and the list that it knows. A peer with another directory
-/// than the member list names is a stranger: it gets the list, and nothing else that it sends counts.
+/// than the member list names is a stranger: it can exchange lists and apply, but its votes do not count.
 /// </summary>
 internal sealed class PeerIdentities(NodeOptions options, IPeers links)
 {
