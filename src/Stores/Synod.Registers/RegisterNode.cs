@@ -6,7 +6,6 @@ using Synod.Registers.Messages;
 using Synod.Registers.Repair;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
-using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 
 namespace Synod.Registers;
@@ -23,9 +22,6 @@ namespace Synod.Registers;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterNode : IRegisterNode
 {
-    private const int PeerEventsPerTurn = 512;
-    private const int RequestsPerTurn = 4096;
-
     private readonly RegisterOptions _options;
     private readonly IChangeFunction _function;
     private readonly RegisterEnvironment _environment;
@@ -36,12 +32,8 @@ public sealed class RegisterNode : IRegisterNode
     private readonly Func<Instant, Instant> _journalTurn;
     private RegisterAcceptor _acceptor = null!;
     private RegisterMembership _membership = null!;
-    private long _bytesMaxOfCluster = long.MaxValue;
-    private long _countedBytes;
-    private bool _hasTurned;
-    private string? _noSpace;
+    private RegisterCore? _core;
     private string? _fault;
-    private Instant _blockedSince = Instant.Never;
     private volatile bool _isStopping;
 
     /// <summary>Builds a node. It reads and sends nothing yet.</summary>
@@ -78,7 +70,7 @@ public sealed class RegisterNode : IRegisterNode
     /// Why the disk cannot take new records or checkpoints at present, or null. Read it between turns of the core
     /// actor.
     /// </summary>
-    public string? DiskTrouble => _noSpace ?? _storage.CheckpointTrouble;
+    public string? DiskTrouble => _core?.NoSpace ?? _storage.CheckpointTrouble;
 
     /// <summary>Figures for metrics.</summary>
     public RegisterCounters Counters { get; } = new();
@@ -97,12 +89,12 @@ public sealed class RegisterNode : IRegisterNode
     public long BytesMax { get; set => field = Math.Max(value, 1); } = long.MaxValue;
 
     /// <summary>The limit in force: the lowest that a member has reported. Any thread may read it.</summary>
-    public long BytesMaxOfCluster => Volatile.Read(ref _bytesMaxOfCluster);
+    public long BytesMaxOfCluster => _core?.BytesMaxOfCluster ?? long.MaxValue;
 
     /// <summary>
     /// <see cref="Bytes"/>, and the memory for expiries and removals, at the last turn. Any thread may read it.
     /// </summary>
-    public long CountedBytes => Volatile.Read(ref _countedBytes);
+    public long CountedBytes => _core?.CountedBytes ?? 0;
 
     /// <summary>
     /// The highest round that this node has stored. Versions follow the rounds. Any thread may read it.
@@ -143,6 +135,8 @@ public sealed class RegisterNode : IRegisterNode
         _acceptor.Horizons.AreAllowed = _environment.AllowsHorizons;
         _membership = new RegisterMembership(
             _environment, _options, _function, _storage, _acceptor, _inbox, Counters);
+        var requests = new RequestIntake(_environment, _options, _function, _storage, _membership, _inbox);
+        _core = new RegisterCore(_environment, _storage, _acceptor, _membership, requests, _catchUps, SetFault);
     }
 
     /// <summary>
@@ -206,159 +200,8 @@ public sealed class RegisterNode : IRegisterNode
             _catchUps.End(null);
             return Instant.Never;
         }
-        now = UpdateTime(now);
-        if (!_hasTurned)
-        {
-            _hasTurned = true;
-            _storage.Expiries.Resume(now, _storage.RunningTime);
-        }
-        TakeJournalEvents(now);
-        _membership.Turn();
-        _membership.Context?.Memory.SetOwnLimit(BytesMax);
-        var more = TakePeerEvents();
-        more |= TakeRequests();
-        now = UpdateTime(_acceptor.Now);
-        more |= _acceptor.RestoreExpiries();
-        _membership.Actor?.CatchUp.IsPaused = _noSpace is not null;
-        _catchUps.Begin(_membership.Actor?.CatchUp);
-        var next = _acceptor.ForgetPromises();
-        _membership.Transactions.Turn();
-        next = Instant.Min(next, _membership.Actor?.Turn(_storage.Records.PersistedUpTo) ?? Instant.Never);
-        _catchUps.End(_membership.Actor?.CatchUp);
-        next = Instant.Min(next, _membership.Transactions.Next);
-        if (_storage.Expiries.TryTakeRecordDue(now, out var recordDue))
-        {
-            _storage.Records.AddRunningTime(_storage.Expiries.RunningTime(now));
-        }
-        next = Instant.Min(next, Instant.Min(recordDue, _storage.Turn(now)));
-        next = Instant.Min(next, FailBlockedRequests(now));
-        Volatile.Write(ref _bytesMaxOfCluster, _membership.Context?.Memory.BytesMax ?? BytesMax);
-        Volatile.Write(ref _countedBytes, _acceptor.Bytes);
-        return more ? now : next;
+        return _core!.Turn(now, BytesMax);
     }
-
-    /// <summary>Call it after taking an input. Otherwise a time to live could count from before its request.</summary>
-    private Instant UpdateTime(Instant known)
-    {
-        var now = _acceptor.Now = _environment.Clock?.Invoke() ?? known;
-        _membership.Context?.Now = now;
-        if (_environment.HasClockStopped())
-        {
-            _storage.Expiries.ForgetBounds(now);
-        }
-        return now;
-    }
-
-    /// <summary>
-    /// Ends the requests in the queue if the node has taken none for longer than a request may last, for example because
-    /// the disk has stalled. They would otherwise wait as long as the disk.
-    /// </summary>
-    /// <returns>When this is due next.</returns>
-    private Instant FailBlockedRequests(Instant now)
-    {
-        if (_storage.Records.HasRoom && !_membership.IsSwitching)
-        {
-            _blockedSince = Instant.Never;
-            return Instant.Never;
-        }
-        _blockedSince = Instant.Min(_blockedSince, now);
-        if (now - _blockedSince < _options.RequestTimeout)
-        {
-            return _blockedSince + _options.RequestTimeout;
-        }
-        while (_inbox.TryTake(out var request))
-        {
-            _inbox.Fail(request, RegisterFailure.NoQuorum);
-        }
-        _membership.FailParked(RegisterFailure.NoQuorum);
-        return Instant.Never;
-    }
-
-    private void TakeJournalEvents(Instant now)
-    {
-        while (_storage.TryTakeEvent(now, out var e))
-        {
-            switch (e.Kind)
-            {
-                case JournalEventKind.Persisted:
-                    _membership.Context?.Outbox.Release(e.UpTo);
-                    break;
-                case JournalEventKind.Fault:
-                    SetFault(e.Text!);
-                    break;
-                case JournalEventKind.NoSpace or JournalEventKind.SpaceAgain:
-                    _noSpace = e.Text;
-                    _membership.Transactions.Reserve.SetDiskFull(_noSpace is not null);
-                    break;
-                case JournalEventKind.Damaged:
-                    break; // The storage repairs it.
-                default:
-                    Check.Fail($"journal event {e.Kind}");
-                    break;
-            }
-        }
-    }
-
-    private bool TakePeerEvents()
-    {
-        for (var i = 0; i < PeerEventsPerTurn; i++)
-        {
-            // While too many records wait for the disk, packets stay in the links. Flow control then slows the peers
-            // down.
-            if (!_storage.Records.HasRoom || !_environment.Peers.TryTakeEvent(out var e))
-            {
-                return false;
-            }
-            if (e.Kind == PeerEventKind.Frame)
-            {
-                UpdateTime(_acceptor.Now);
-                _membership.TakePacket(e);
-            }
-            else if (e.Lane == PeerLane.Data)
-            {
-                _membership.SetLink(e);
-            }
-        }
-        return true;
-    }
-
-    private bool TakeRequests()
-    {
-        for (var i = 0; i < RequestsPerTurn; i++)
-        {
-            // While the configuration changes, requests stay in the queue.
-            if (!_storage.Records.HasRoom || _membership is { IsMember: true, Actor: null }
-                || !_inbox.TryTake(out var request))
-            {
-                return false;
-            }
-            if (!_membership.IsMember || (request is TransactionRequest && !AllowsTransactions))
-            {
-                _inbox.Fail(request, RegisterFailure.NotServing);
-            }
-            else if (_noSpace is not null && TakesSpace(request))
-            {
-                _inbox.Fail(request, RegisterFailure.NoSpace);
-            }
-            else if (request is ChangeRequest { Window: { } window } change && !window.TryEnter(
-                change, _membership.Transactions.LengthOf(change.Key.Span), _options.StepBytesMax))
-            {
-                _inbox.Return(change);
-            }
-            else
-            {
-                _membership.Actor!.Take(request);
-            }
-        }
-        return true;
-    }
-
-    private bool TakesSpace(RegisterRequest request) => request switch
-    {
-        ChangeRequest change => _function.TakesSpace(change.Change.Span),
-        ChangesRequest several => several.Changes.Any(change => _function.TakesSpace(change.Span)),
-        _ => request is ComputeRequest { IsReadOnly: false },
-    };
 
     /// <summary>Any exception in a turn is a fault of the node, because its state is unknown then.</summary>
     private Instant Guarded(Func<Instant, Instant> turn, Instant now)

@@ -38,7 +38,6 @@ internal sealed class KeyProposer(
     Configuration configuration, RegisterOptions options, ExpiryClock expiries) : Attempt, IKeyEntry<KeyProposer>
 {
     private readonly List<PendingChange> _pending = [];
-    private Reply[]? _promises;
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> Key { get; private set; }
@@ -64,15 +63,7 @@ internal sealed class KeyProposer(
     /// <summary>Whether only repairs wait.</summary>
     public bool IsRepair => _pending.TrueForAll(static change => change.IsRepair);
 
-    /// <summary>In a repair: the peers that have got the first Prepare.</summary>
-    public MemberSet Asked { get; set; }
-
-    /// <summary>In a repair: the voters that have promised.</summary>
-    public MemberSet Promisers { get; private set; }
-
-    /// <summary>Whether one of them lacks the value of <see cref="Accept"/>.</summary>
-    public bool IsLacked => _promises is not null
-        && Array.Exists(_promises, promise => promise.Ballot == Accept.Ballot && promise.AcceptedValue != Accept.Value);
+    public RepairPromises Repair { get; } = new(configuration);
 
     /// <summary>What it waits for.</summary>
     public Stage Stage { get; set; }
@@ -140,26 +131,9 @@ internal sealed class KeyProposer(
         {
             change.PrecedesPrepare = true;
         }
-        Promisers = MemberSet.Empty;
+        Repair.BeginRound();
         return Proposer.Prepare(ballot);
     }
-
-    /// <summary>Keeps the promise of a repair, because it shows what its sender holds.</summary>
-    public void Note(in Reply promise)
-    {
-        var place = configuration.PlaceOf(promise.From);
-        (_promises ??= new Reply[configuration.Voters.Count])[place] = promise;
-        Promisers = Promisers.With(place);
-    }
-
-    /// <summary>
-    /// The ballot under which a voter holds the value of <see cref="Accept"/>; none if it lacks that value. A voter
-    /// that has not promised probably holds it under <see cref="KnownBallot"/>.
-    /// </summary>
-    public Ballot KnownBallotAt(int place) =>
-        KnownBallot.IsNone || _promises?[place] is not { } promise || promise.Ballot != Accept.Ballot ? KnownBallot
-        : promise.AcceptedValue == Accept.Value ? promise.AcceptedBallot
-        : Ballot.None;
 
     /// <summary>Begins phase 2. From now on, the changes of the round may have happened.</summary>
     public void BeginProposing(in Accept accept, Ballot? basis, Ballot known = default)
@@ -201,7 +175,10 @@ internal sealed class KeyProposer(
     public void End()
     {
         Proposer.Abandon();
-        (Key, Accept, Known, _promises) = (default, default, default, null);
+        Repair.Clear();
+        Key = default;
+        Accept = default;
+        Known = default;
         IsQueued = false;
         _pending.Clear();
     }

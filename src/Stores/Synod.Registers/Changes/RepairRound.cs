@@ -33,18 +33,18 @@ internal sealed class RepairRound(RegisterContext context, ChangeApplication app
         var receivers = ReceiversOf(key, isRepeated);
         if (!isRepeated)
         {
-            key.Asked = Context.Peers.ChooseQuorum();
-            receivers = key.Asked;
+            key.Repair.Asked = Context.Peers.ChooseQuorum();
+            receivers = key.Repair.Asked;
         }
-        else if (!Context.HasStalled(key.Asked, Lane)
-            && key.Promisers.ComplementIn(key.Asked).Intersect(receivers).Count == 0)
+        else if (!Context.HasStalled(key.Repair.Asked, Lane)
+            && key.Repair.Promisers.ComplementIn(key.Repair.Asked).Intersect(receivers).Count == 0)
         {
             return; // The answers may still be on their way. Late bytes alone can be those of another store.
         }
         else
         {
             // Otherwise each attempt would begin with a silent peer, and be outbid before it asks the others.
-            Context.Peers.Prefer(key.Promisers.Union(key.Asked.ComplementIn(Context.Others)));
+            Context.Peers.Prefer(key.Repair.Promisers.Union(key.Repair.Asked.ComplementIn(Context.Others)));
         }
         // A rewrite that only some voters have accepted leaves equal values under different ballots.
         if (key.Known.AcceptedValue is { } own && IsLong(own) && receivers.Count > 0)
@@ -57,9 +57,9 @@ internal sealed class RepairRound(RegisterContext context, ChangeApplication app
         }
     }
 
-    public override void Promised(KeyProposer key, in Reply promise) => key.Note(promise);
+    public override void Promised(KeyProposer key, in Reply promise) => key.Repair.Add(promise);
 
-    public override void Prepared(KeyProposer key) => Context.Peers.Prefer(key.Promisers);
+    public override void Prepared(KeyProposer key) => Context.Peers.Prefer(key.Repair.Promisers);
 
     public override Ballot KnownBallotOf(KeyProposer key, in Value next) =>
         IsLong(next) && next == key.Proposer.Value ? key.Proposer.ValueBallot : Ballot.None;
@@ -76,7 +76,7 @@ internal sealed class RepairRound(RegisterContext context, ChangeApplication app
         var receivers = ReceiversOf(key, isRepeated);
         if (!isRepeated)
         {
-            var bytes = key.Accept.Value.Length / (key.IsLacked ? 1 : UnmovedPerMoved);
+            var bytes = key.Accept.Value.Length / (key.Repair.IsLacked(key.Accept) ? 1 : UnmovedPerMoved);
             AverageBytes += (bytes - AverageBytes) / 4;
         }
         for (var place = 0; place < Context.Configuration.Voters.Count; place++)
@@ -84,7 +84,7 @@ internal sealed class RepairRound(RegisterContext context, ChangeApplication app
             // A peer that was not asked probably has the value. Otherwise its own catch-up fetches it. If the round
             // needs that peer after all, it times out, and the next one asks that peer.
             if (receivers.Intersect(Context.Peers.Connected).Contains(place)
-                && key.KnownBallotAt(place) is { IsNone: false } known)
+                && key.Repair.KnownBallotAt(place, key.Accept, key.KnownBallot) is { IsNone: false } known)
             {
                 MessageWriter.AcceptKnown(Context.Outbox, key.Ticket, key.Accept, known, key.Key.Span);
                 Context.Outbox.Send(Context.Configuration.Voters[place], Context.Ballots.Record, Lane);

@@ -7,8 +7,8 @@ using Synod.Registers.Messages;
 namespace Synod.Registers.Changes;
 
 /// <summary>
-/// Takes a round through its phases: phase 1, unless its ballot is prepared, then phase 2. With three voters, one
-/// message usually carries both phases (decision 0037).
+/// Takes a round through its phases: phase 1, unless its ballot is prepared, then phase 2. With three connected
+/// voters, one message usually carries both phases (decision 0037).
 /// </summary>
 internal sealed class RoundPhases(
     RegisterContext context, RoundTable table, ChangeApplication application, ChangeForwarding forwarding,

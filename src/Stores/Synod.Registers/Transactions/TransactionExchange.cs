@@ -33,20 +33,14 @@ internal sealed class TransactionExchange
     public static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder =
         Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
-    private static readonly TimeSpan ResultsCheckEvery = TimeSpan.FromMilliseconds(5);
-
     private readonly RegisterAcceptor _acceptor;
     private readonly BlockedRequests _blocked;
     private readonly UnfinishedRegisters _unfinished;
     private readonly LinkedList<ClientTransaction> _clients = [];
     private readonly SortedSet<Ballot> _running = [];
     private readonly SortedDictionary<Ballot, RunningRecovery> _recoveries = [];
-    private readonly Queue<(StepOwner Owner, RegisterRequest? Request)> _ended = new();
     private readonly Queue<ClientTransaction> _delayed = new();
-
-    /// <summary>The transactions that wait for a computation on another thread.</summary>
-    private readonly List<StepOwner> _computing = [];
-    private Instant _checkAt = Instant.Never;
+    private readonly Continuations _continuations = new();
     private int[]? _pins;
 
     public TransactionExchange(
@@ -83,8 +77,8 @@ internal sealed class TransactionExchange
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => Serving is null ? Instant.Never
-        : _ended.Count > 0 || _blocked.HasWoken ? Now : Instant.Min(
-            Instant.Min(Instant.Min(_blocked.Next, _unfinished.Next), _checkAt),
+        : _continuations.AreDue || _blocked.HasWoken ? Now : Instant.Min(
+            Instant.Min(Instant.Min(_blocked.Next, _unfinished.Next), _continuations.CheckAt),
             Instant.Min(Traces.Next, _delayed.Count > 0 ? Traces.PausedUntil : Instant.Never));
 
     private Instant Now => _acceptor.Now;
@@ -149,13 +143,9 @@ internal sealed class TransactionExchange
     }
 
     /// <summary>Queues a result. Its owner continues in the next turn, because the caller is inside a round.</summary>
-    public void Ended(StepOwner owner, RegisterRequest request) => _ended.Enqueue((owner, request));
+    public void Ended(StepOwner owner, RegisterRequest request) => _continuations.Add(owner, request);
 
-    public void ContinueLater(StepOwner owner)
-    {
-        _computing.Add(owner);
-        _checkAt = Instant.Min(_checkAt, Now + ResultsCheckEvery);
-    }
+    public void ContinueLater(StepOwner owner) => _continuations.AddComputing(Now, owner);
 
     public void Remove(RunningTransaction transaction)
     {
@@ -242,7 +232,7 @@ internal sealed class TransactionExchange
         {
             recovery = new RunningRecovery(this, found.Transaction, found.Primary ?? new Value(key));
             _recoveries.Add(found.Transaction, recovery);
-            _ended.Enqueue((recovery, null));
+            _continuations.Add(recovery, request: null);
             Counters.Recoveries++;
         }
         recovery?.Coordinator.Add(new Value(key));
@@ -272,12 +262,12 @@ internal sealed class TransactionExchange
         }
         _unfinished.Turn(Now);
         _blocked.Turn(Now);
-        if (Now >= _checkAt)
+        if (Now >= _continuations.CheckAt)
         {
             context.Memory.ReportSoon(); // Otherwise a waiting peer would abort the transaction of a silent node.
-            WakeComputing();
+            _continuations.WakeComputing();
         }
-        TakeEnded();
+        _continuations.Run();
     }
 
     /// <summary>
@@ -290,32 +280,12 @@ internal sealed class TransactionExchange
         _delayed.Clear();
         Traces.Stop(failure);
         _blocked.Fail(failure);
-        TakeEnded();
+        _continuations.Run();
         while (_clients.First is { } first)
         {
             first.Value.Fail(failure);
         }
-        WakeComputing();
-        TakeEnded();
-    }
-
-    private void WakeComputing()
-    {
-        _computing.ForEach(owner => _ended.Enqueue((owner, null)));
-        _computing.Clear();
-        _checkAt = Instant.Never;
-    }
-
-    private void TakeEnded()
-    {
-        while (_ended.TryDequeue(out var ended))
-        {
-            if (ended.Request is not null)
-            {
-                ended.Owner.Window.Remove(ended.Request);
-                ended.Owner.Take(ended.Request);
-            }
-            ended.Owner.Continue();
-        }
+        _continuations.WakeComputing();
+        _continuations.Run();
     }
 }
