@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Synod.Api.Redis.Channels;
@@ -28,25 +26,18 @@ public sealed class RedisApi : IConnectionApi
     /// <summary>Room for the buffers of a few of the longest commands or values.</summary>
     private const long ShareBytesMin = 8 << 20;
 
-    private static readonly TimeSpan DropLogInterval = TimeSpan.FromSeconds(10);
-
     private readonly RedisApiOptions _options;
     private readonly ClientContext _clients;
     private readonly IRegisterNode _node;
     private readonly TimeProvider _time;
-    private readonly ILogger _log;
     private readonly ClientLog _troubles;
-    private readonly ConcurrentDictionary<long, ClientSession> _sessions = new();
-    private readonly ConcurrentDictionary<long, RedisConnection> _connections = new();
+    private readonly OpenConnections _connections;
     private readonly CommandHandlers _handlers;
     private readonly ByteBudget _requests;
     private readonly ByteBudget _answers;
     private readonly Subscriptions _subscriptions;
     private readonly Publisher _publisher;
     private readonly RegisterCalls _registers;
-    private long _lastId;
-    private long _dropLoggedAt;
-    private volatile bool _isStopping;
 
     /// <summary>Creates the API.</summary>
     /// <param name="node">The registers.</param>
@@ -62,8 +53,9 @@ public sealed class RedisApi : IConnectionApi
         _requests = new ByteBudget(_clients.Claim("requests", options.ReceivedBytesMax, ShareBytesMin));
         _answers = new ByteBudget(_clients.Claim("answers", options.AnswersBytesMax, ShareBytesMin));
         _time = time ?? TimeProvider.System;
-        _log = loggers.CreateLogger("Synod.Api.Redis");
-        _troubles = new ClientLog("Redis", _log);
+        var log = loggers.CreateLogger("Synod.Api.Redis");
+        _troubles = new ClientLog("Redis", log);
+        _connections = new OpenConnections(_time, log);
         var registers = _registers = new RegisterCalls(node, _answers);
         var relay = options.Relay ?? new LocalRelay();
         var members = new MemberMessages(relay, _requests);
@@ -72,11 +64,11 @@ public sealed class RedisApi : IConnectionApi
         var scripts = new ScriptCommands(registers, members, _publisher, _clients, options);
         var addresses = new NodeAddresses(members, isAdvertised: options.AdvertiseUrls.Count > 0);
         var names = new MasterNames(members);
-        members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _sessions).Announce;
+        members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _connections.Sessions).Announce;
         _handlers = new(
             new(members, _subscriptions), new(members, _subscriptions, _publisher, _troubles),
-            new(members, addresses, names), new(addresses), new(_sessions),
-            new(options, _time, () => _sessions.Count, node, scans, members), scans, new(node),
+            new(members, addresses, names), new(addresses), new(_connections.Sessions),
+            new(options, _time, () => _connections.Sessions.Count, node, scans, members), scans, new(node),
             new(registers, scripts, _publisher), scripts);
         var urls = options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : options.ListenUrls;
         relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));
@@ -132,7 +124,7 @@ public sealed class RedisApi : IConnectionApi
         ArgumentNullException.ThrowIfNull(connection);
         var channel = new ClientChannel(connection, _answers, _troubles, TimeProvider.System);
         var session = new ClientSession(
-            Interlocked.Increment(ref _lastId), connection.RemoteEndPoint, connection.LocalEndPoint,
+            _connections.NextId(), connection.RemoteEndPoint, connection.LocalEndPoint,
             _time.GetUtcNow().ToUnixTimeMilliseconds())
         {
             Login = new SessionLogin(_clients.LoginOf(connection), connection),
@@ -144,35 +136,11 @@ public sealed class RedisApi : IConnectionApi
         var served = new RedisConnection(
             channel, session, new CommandBatch(_node, _answers, _options.OrdersPipelines),
             new PublishBatch(_publisher), _requests, _clients.Requests, _time);
-        _sessions[session.Id] = session;
-        _connections[session.Id] = served;
-        try
-        {
-            if (!_isStopping)
-            {
-                await served.RunAsync().ConfigureAwait(false);
-            }
-        }
-        catch (Exception e)
-        {
-            _log.ConnectionFailed(session.Id, e);
-            throw;
-        }
-        finally
-        {
-            _subscriptions.RemoveAll(session.Subscriber);
-            _connections.TryRemove(session.Id, out _);
-            _sessions.TryRemove(session.Id, out _);
-        }
+        await _connections.RunAsync(session, served, _subscriptions).ConfigureAwait(false);
 
         void DropSubscriber(string reason)
         {
-            var (now, last) = (_time.GetTimestamp(), Volatile.Read(ref _dropLoggedAt));
-            if ((last == 0 || _time.GetElapsedTime(last, now) > DropLogInterval)
-                && Interlocked.CompareExchange(ref _dropLoggedAt, now, last) == last)
-            {
-                _log.SubscriberDropped(connection.RemoteEndPoint, reason);
-            }
+            _connections.LogDroppedSubscriber(connection.RemoteEndPoint, reason);
             channel.Abort(null);
         }
     }
@@ -180,25 +148,7 @@ public sealed class RedisApi : IConnectionApi
     /// <summary>Lets running commands end and closes all connections.</summary>
     public ValueTask DisposeAsync()
     {
-        _isStopping = true;
-        foreach (var connection in _connections.Values)
-        {
-            connection.Stop();
-        }
+        _connections.Stop();
         return default;
     }
-}
-
-/// <summary>Log messages of the Redis API.</summary>
-internal static partial class RedisLog
-{
-    [LoggerMessage(
-        LogLevel.Error, "Connection {Id} of a Redis client is closed because of a bug in Synod. Please report this.")]
-    public static partial void ConnectionFailed(this ILogger log, long id, Exception exception);
-
-    [LoggerMessage(
-        LogLevel.Warning,
-        "The Redis subscriber at {Address} is disconnected, because {Reason}. It can subscribe again. Further "
-        + "subscribers are not logged for 10 seconds.")]
-    public static partial void SubscriberDropped(this ILogger log, EndPoint? address, string reason);
 }

@@ -2,8 +2,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
-using Synod.Node.Directories;
-using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Paxos;
 using Synod.Storage.Disks;
@@ -17,37 +15,29 @@ namespace Synod.Node.Cluster;
 /// </summary>
 internal sealed class ProgressLinks : IPeers, IAsyncDisposable
 {
-    /// <summary>Each store has its own file, so that giving up a store also deletes what is remembered of it.</summary>
-    private const string FileName = "progress";
-
-    /// <summary>The shortest time between two writes of a file. They are not synced.</summary>
-    private static readonly TimeSpan SaveGap = TimeSpan.FromMilliseconds(100);
-
     private readonly IPeers _links;
     private readonly NodeId _self;
     private readonly Func<MemberList?> _members;
-    private readonly ILogger _log;
     private readonly ProgressLedger _ledger;
     private readonly ProgressGate _gate;
     private readonly Machine _machine;
     private readonly NodeFault _nodeFault;
     private readonly Lock _deciding = new();
-
-    /// <summary>Guards the files. A stalled disk must not hold <see cref="_deciding"/>.</summary>
-    private readonly Lock _saving = new();
-    private readonly Dictionary<StoreName, IUnsyncedFile> _files = [];
-    private readonly SortedList<uint, (string Path, DataIdentity Identity)> _places = [];
-    private readonly Signal _unsaved = new();
+    private readonly ProgressFiles _files;
     private readonly Loops _loops;
     private Action<string>? _fault;
     private bool _isStarted;
-    private bool _isSaveFailing;
     private volatile bool _isOpen = true;
 
     public ProgressLinks(
         Machine machine, IPeers links, NodeId self, Func<MemberList?> members, NodeFault fault, ILogger log)
     {
-        (_machine, _links, _self, _members, _nodeFault, _log) = (machine, links, self, members, fault, log);
+        _machine = machine;
+        _links = links;
+        _self = self;
+        _members = members;
+        _nodeFault = fault;
+        _files = new ProgressFiles(machine, TakeUnsaved, log);
         _loops = new Loops(machine, e => fault.Raise($"the progress of the journals cannot be reported: {e}"));
         _ledger = new ProgressLedger(self, machine.NextRandom(), members);
         _gate = new ProgressGate(_ledger);
@@ -57,38 +47,20 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     public StoreName? WentBack => _ledger.WentBack;
 
     /// <summary>Adds a store before its journal opens. Call <see cref="Close"/> before its files are closed.</summary>
-    public void Open(StoreName store, DataIdentity directory, IDataFiles files)
-    {
-        var file = files.OpenUnsynced(FileName, ProgressLedger.SavedBytesMax);
-        var saved = new byte[ProgressLedger.SavedBytesMax];
-        try
-        {
-            file.Read(saved);
-        }
-        catch (IOException e)
-        {
-            _log.ProgressNotKept(e.Message);
-        }
-        lock (_saving)
+    public void Open(StoreName store, DataIdentity directory, IDataFiles files) =>
+        _files.Open(store, directory, files, saved =>
         {
             lock (_deciding)
             {
                 _ledger.Open(store, directory, saved);
             }
-            _files[store] = file;
-            _places[store.Number] = (Path.Combine(files.Path, FileName), directory);
-        }
-    }
+        });
 
     /// <summary>Sends and saves the last progress of a store.</summary>
     public void Close(StoreName store)
     {
         Send(isLast: true);
-        lock (_saving)
-        {
-            Save();
-            _files.Remove(store);
-        }
+        _files.Close(store);
     }
 
     /// <summary>The journal of a store is durable up to this record.</summary>
@@ -135,20 +107,19 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     public async Task StartAsync(
         ClusterInquiry inquiry, NodeSetup setup, Func<MemberList?> heard, CancellationToken cancellation)
     {
-        var (keys, identity) = _places[StoreName.Keys.Number];
-        var roll = new RollCall(_self, identity, _members());
+        var roll = new RollCall(_self, _files.Identity, _members());
         await AskAllAsync();
         if (!_machine.Files.IsInMemory)
         {
-            var birth = new BirthFile(_machine.Files, Path.GetDirectoryName(keys)!, identity, [.. _places.Values]);
-            await new CopyCheck(setup, birth).RunAsync(roll, AskAllAsync, cancellation);
+            await new CopyCheck(setup, _files.OpenBirthFile()).RunAsync(roll, AskAllAsync, cancellation);
         }
         lock (_deciding)
         {
-            (_isStarted, _fault) = (true, _nodeFault.Raise);
+            _isStarted = true;
+            _fault = _nodeFault.Raise;
         }
         _loops.Repeat(setup.Settings.HeartbeatInterval, () => Send());
-        _loops.Start(SaveAsync);
+        _loops.Start(_files.RunAsync);
 
         async Task AskAllAsync()
         {
@@ -206,6 +177,14 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _loops.DisposeAsync();
+
+    private byte[]? TakeUnsaved(StoreName store)
+    {
+        lock (_deciding)
+        {
+            return _ledger.TakeUnsaved(store);
+        }
+    }
 
     private void RefuseIfBehind()
     {
@@ -265,48 +244,13 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
             _isOpen = _gate.IsOpen;
             if (_ledger.HasUnsaved)
             {
-                _unsaved.Set();
+                _files.SaveSoon();
             }
         }
         if (WentBack is { } store && Interlocked.Exchange(ref _fault, null) is { } fault)
         {
             fault($"the {ProgressLedger.Describe(store)}. Start the node again: it moves the old files aside, and the "
                 + "other members refill it");
-        }
-    }
-
-    private async Task SaveAsync(CancellationToken stop)
-    {
-        while (true)
-        {
-            await _unsaved.WaitAsync(stop);
-            lock (_saving)
-            {
-                Save();
-            }
-            await _machine.DelayAsync(SaveGap, stop);
-        }
-    }
-
-    private void Save()
-    {
-        foreach (var (store, file) in _files)
-        {
-            byte[]? bytes;
-            lock (_deciding)
-            {
-                bytes = _ledger.TakeUnsaved(store);
-            }
-            if (bytes is null)
-            {
-                continue;
-            }
-            var error = file.Write(0, bytes);
-            if (error is not null && !_isSaveFailing)
-            {
-                _log.ProgressNotKept(error);
-            }
-            _isSaveFailing = error is not null;
         }
     }
 }

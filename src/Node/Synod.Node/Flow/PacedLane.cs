@@ -27,10 +27,8 @@ internal sealed class PacedLane
     private readonly SendWindow _window;
     private readonly LaneDelay _delay;
     private readonly FrameAssembly _assembly = new();
-    private readonly Queue<(byte[] Frame, Instant QueuedAt)> _waiting = new();
+    private readonly WaitingFrames _waiting = new();
     private readonly ByteWriter _packet = new(64);
-    private long _waitingBytes;
-    private int _position;
     private bool _isUp;
     private Instant _reportAt;
     private Instant _askedAt;
@@ -56,7 +54,7 @@ internal sealed class PacedLane
     {
         lock (_gate)
         {
-            (_isUp, _waitingBytes, _position) = (isUp, 0, 0);
+            _isUp = isUp;
             _waiting.Clear();
             _window.Reset();
             _delay.Reset();
@@ -70,7 +68,7 @@ internal sealed class PacedLane
         long? mark;
         lock (_gate)
         {
-            if (_isUp && (_waiting.Count > 0 || frame.Length > _window.Room))
+            if (_isUp && (!_waiting.IsEmpty || frame.Length > _window.Room))
             {
                 return TryQueue(now, frame);
             }
@@ -141,7 +139,7 @@ internal sealed class PacedLane
             }
             if (_window.WaitingSince is not { } since)
             {
-                return _waiting.Count > 0;
+                return !_waiting.IsEmpty;
             }
             if (now >= _reportAt && _delay.ToReport(now).Queued > TimeSpan.Zero)
             {
@@ -159,13 +157,12 @@ internal sealed class PacedLane
 
     private bool TryQueue(Instant now, ReadOnlySpan<byte> frame)
     {
-        if (_waiting.Count > 0 && _waitingBytes + _window.Unconfirmed + frame.Length > _bytesMax)
+        if (!_waiting.IsEmpty && _waiting.Bytes + _window.Unconfirmed + frame.Length > _bytesMax)
         {
             ReportDrop?.Invoke(_peer, _lane);
             return false;
         }
-        _waiting.Enqueue((frame.ToArray(), now));
-        _waitingBytes += frame.Length;
+        _waiting.Add(now, frame);
         SendWaiting(now);
         _wake();
         return true;
@@ -174,38 +171,41 @@ internal sealed class PacedLane
     /// <summary>If the transport has no room, the next report or tick continues.</summary>
     private void SendWaiting(Instant now)
     {
-        while (_window.Room > 0 && _waiting.TryPeek(out var next) && TrySendPart(now, next.Frame, next.QueuedAt))
+        while (_window.Room > 0 && !_waiting.IsEmpty)
         {
-            if (_position == next.Frame.Length)
+            if (!TrySendPart(now))
             {
-                (_waitingBytes, _position) = (_waitingBytes - _waiting.Dequeue().Frame.Length, 0);
+                return;
             }
         }
     }
 
-    private bool TrySendPart(Instant now, byte[] frame, Instant queuedAt)
+    private bool TrySendPart(Instant now)
     {
-        if (_position == 0 && frame.Length <= _window.Room)
+        var (frame, queuedAt) = _waiting.First;
+        var position = _waiting.Position;
+        if (position == 0 && frame.Length <= _window.Room)
         {
             if (!_links.TrySend(_peer, _lane, frame))
             {
                 return false;
             }
-            if (_window.AddFrame(now, queuedAt, _position = frame.Length))
+            _waiting.Advance(frame.Length);
+            if (_window.AddFrame(now, queuedAt, frame.Length))
             {
                 SendMark(_window.Sent);
             }
             return true;
         }
-        var bytes = frame.AsMemory(_position, Math.Min(frame.Length - _position, _window.PieceBytes));
+        var bytes = frame.AsMemory(position, Math.Min(frame.Length - position, _window.PieceBytes));
         _packet.Clear();
-        new Piece(_window.Sent + bytes.Length, frame.Length, _position, bytes).Write(_packet);
+        new Piece(_window.Sent + bytes.Length, frame.Length, position, bytes).Write(_packet);
         if (!_links.TrySend(_peer, _lane, _packet.Span))
         {
             return false;
         }
         _window.AddPiece(now, queuedAt, bytes.Length);
-        _position += bytes.Length;
+        _waiting.Advance(bytes.Length);
         return true;
     }
 

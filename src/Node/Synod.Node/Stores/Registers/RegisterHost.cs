@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
-using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Relay;
 using Synod.Node.Backup;
@@ -11,7 +10,6 @@ using Synod.Node.Machines;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Stores.Registers.Relay;
 using Synod.Node.Strength;
-using Synod.Paxos;
 using Synod.Registers;
 using Synod.Storage.Disks;
 using Synod.Storage.Journals;
@@ -26,43 +24,39 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
 
     private readonly RegisterPlace _place;
     private readonly Machine _machine;
-    private readonly MemberBoard _board;
     private readonly SharedLinks _links;
     private readonly ILogger _logger;
     private readonly IActor _core;
     private readonly IActor _journal;
     private readonly IDataFiles _files;
     private readonly JournalWatch _watch;
-    private readonly RegisterShares _shares;
-    private readonly FormatGate? _gate;
+    private RegisterTurns _turns = null!;
     private RelayHost? _relay;
-    private bool _isFaultLogged;
-    private volatile bool _hasFailed;
-    private string? _diskTrouble;
 
-    private RegisterHost(RegisterPlace place, RegisterShares shares, FormatGate? gate, StoreContext context)
+    private RegisterHost(RegisterPlace place, StoreContext context)
     {
-        (_place, _shares, _gate) = (place, shares, gate);
-        (_machine, _board, _links) = (context.Machine, context.Board, context.Links.Share());
+        _place = place;
+        _machine = context.Machine;
+        _links = context.Links.Share();
         _logger = context.Setup.Loggers.CreateLogger("Synod.Registers");
         _files = context.Directory.OpenBelow(place.Name);
         _watch = new JournalWatch(place.Store, context.Journals);
         Copy = new RegisterCopy(
             place.Store, context.Keys.Node, context.Directory.Record.Identity,
             (voters, previous) => Node.Configure(voters, previous));
-        _core = _machine.CreateActor(place.Name, TurnCore, Faulted, HasClients ? ActorRole.ReadsClients : default);
+        _core = _machine.CreateActor(
+            place.Name, now => _turns.Turn(now), Faulted, HasClients ? ActorRole.ReadsClients : default);
         _journal = _machine.CreateActor($"{place.Name}-journal", now => Node.JournalTurn(now), Faulted);
     }
 
     /// <inheritdoc/>
-    public StoreStatus Status =>
-        Copy.Check(_hasFailed || Node.Fault is not null, Node.Counters.CatchUps, Node.Counters.CaughtUp);
+    public StoreStatus Status => Copy.Check(_turns.IsFaulted, Node.Counters.CatchUps, Node.Counters.CaughtUp);
 
     /// <inheritdoc/>
-    public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _hasFailed || Node.Fault is not null);
+    public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted);
 
     /// <inheritdoc/>
-    public bool IsDiskFull => Volatile.Read(ref _diskTrouble) is not null;
+    public bool IsDiskFull => _turns.IsDiskFull;
 
     /// <summary>Decides when the registers vote, and whether they are ready.</summary>
     public RegisterCopy Copy { get; }
@@ -81,10 +75,10 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         RegisterHostOptions options, RegisterPlace place, RegisterShares shares, FormatGate? gate, StoreContext context,
         CancellationToken cancellationToken)
     {
-        var opened = new RegisterHost(place, shares, gate, context);
+        var opened = new RegisterHost(place, context);
         try
         {
-            await opened.RecoverAsync(options, context, cancellationToken);
+            await opened.RecoverAsync(options, shares, gate, context, cancellationToken);
             return opened;
         }
         catch
@@ -136,7 +130,8 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     }
 
     private async Task RecoverAsync(
-        RegisterHostOptions options, StoreContext context, CancellationToken cancellationToken)
+        RegisterHostOptions options, RegisterShares shares, FormatGate? gate, StoreContext context,
+        CancellationToken cancellationToken)
     {
         var (directory, number) = (context.Directory, _place.Store.Number);
         var identity = directory.Record.Identity;
@@ -146,7 +141,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         var limits = _machine.Tune(options.Limits with
         {
             CatchUpEvery = options.Limits.CatchUpEvery ?? CatchUpEveryDefault,
-            RequestBytesMax = _shares.RequestBytesMax,
+            RequestBytesMax = shares.RequestBytesMax,
         });
         var links = _links.Open(number, identity, _core.Wake);
         _relay = HasClients ? new RelayHost(context, links, () => Node.IsServing) : null;
@@ -154,13 +149,14 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             directory.Record.Node, journal, _relay?.Links ?? links, _machine.NextRandom(), _core.Wake, _journal.Wake)
         {
             WakeRequests = _machine.Coalesce(_core.Wake, onlyFromPool: true),
-            Gate = _gate,
+            Gate = gate,
             Clock = () => _machine.Now,
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
             AllowsTransactions = () => HasClients,
             AllowsHorizons = static () => true,
             RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
+        _turns = new RegisterTurns(Node, _place, Copy, shares, gate, context.Board, _links, _logger);
         var disk = _files.OpenDisk();
         var opening = Node.OpenJournal(disk, _files.OpenDisk());
         await LogFiles.CompleteAsync(_machine, opening, cancellationToken);
@@ -169,60 +165,6 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         {
             new OfflineFiles(_machine).Write(directory.Files, _place.Marker, []);
         }
-    }
-
-    /// <summary>The thread continues after a fault. Otherwise its clients would hang without an error.</summary>
-    private Instant TurnCore(Instant now)
-    {
-        try
-        {
-            return _hasFailed ? Node.Turn(now) : TurnWithLog(now);
-        }
-        catch (Exception e) when (!_hasFailed)
-        {
-            _hasFailed = true;
-            Faulted(_core, e);
-            Node.Stop();
-            _links.Close(_place.Store.Number);
-            return now;
-        }
-    }
-
-    private Instant TurnWithLog(Instant now)
-    {
-        var followAt = Copy.Follow(now);
-        _shares.Apply(Node, _logger);
-        _gate?.Poll();
-        var next = Node.Turn(now);
-        next = _gate is { IsClosed: true } ? Instant.Min(next, now + FormatGate.PollEvery) : next;
-        if (Node.HasStoredTransactions)
-        {
-            // 0.1.0 would take a checkpoint with intents for damage. No record waits, so a full disk can still delete.
-            _board.RequestFormat5();
-        }
-        if (Node.HasStoredHorizons)
-        {
-            _board.RequestFormat6(); // No record waits, because 0.2.0 also refuses the journal.
-        }
-        if (Node.Membership is { IsComplete: true } complete)
-        {
-            Copy.WrittenUnder = complete.Configuration;
-        }
-        if (Node.Fault is { } fault && !_isFaultLogged)
-        {
-            _isFaultLogged = true;
-            _links.Close(_place.Store.Number);
-            _logger.RegistersStopped(fault);
-        }
-        if (Node.DiskTrouble != _diskTrouble)
-        {
-            _diskTrouble = Node.DiskTrouble;
-            if (_diskTrouble is not null)
-            {
-                _logger.RegisterDiskTrouble(_diskTrouble);
-            }
-        }
-        return Instant.Min(next, followAt);
     }
 
     private void Faulted(IActor pump, Exception e) => _logger.PumpFaulted(e, pump.Name);

@@ -1,0 +1,82 @@
+using Microsoft.Extensions.Logging;
+using Synod.Engine.Groups;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Node.Logging;
+using Synod.Paxos;
+using Synod.Registers;
+
+namespace Synod.Node.Stores.Registers;
+
+/// <summary>
+/// The turns of the registers' core. Before each one the registers get their voters and their memory. After it the
+/// node learns of their progress and their troubles.
+/// </summary>
+internal sealed class RegisterTurns(
+    RegisterNode node, RegisterPlace place, RegisterCopy copy, RegisterShares shares, FormatGate? gate,
+    MemberBoard board, SharedLinks links, ILogger log)
+{
+    private bool _isFaultLogged;
+    private volatile bool _hasFailed;
+    private volatile string? _diskTrouble;
+
+    /// <summary>Whether the registers have stopped because of a fault. Any thread may read it.</summary>
+    public bool IsFaulted => _hasFailed || node.Fault is not null;
+
+    /// <summary>Whether the disk takes no records or checkpoints. Any thread may read it.</summary>
+    public bool IsDiskFull => _diskTrouble is not null;
+
+    /// <summary>The thread continues after a fault. Otherwise its clients would hang without an error.</summary>
+    public Instant Turn(Instant now)
+    {
+        try
+        {
+            return _hasFailed ? node.Turn(now) : TurnWithLog(now);
+        }
+        catch (Exception e) when (!_hasFailed)
+        {
+            _hasFailed = true;
+            log.PumpFaulted(e, place.Name);
+            node.Stop();
+            links.Close(place.Store.Number);
+            return now;
+        }
+    }
+
+    private Instant TurnWithLog(Instant now)
+    {
+        var followAt = copy.Follow(now);
+        shares.Apply(node, log);
+        gate?.Poll();
+        var next = node.Turn(now);
+        next = gate is { IsClosed: true } ? Instant.Min(next, now + FormatGate.PollEvery) : next;
+        if (node.HasStoredTransactions)
+        {
+            // 0.1.0 would take a checkpoint with intents for damage. No record waits, so a full disk can still delete.
+            board.RequestFormat5();
+        }
+        if (node.HasStoredHorizons)
+        {
+            board.RequestFormat6(); // No record waits, because 0.2.0 also refuses the journal.
+        }
+        if (node.Membership is { IsComplete: true } complete)
+        {
+            copy.WrittenUnder = complete.Configuration;
+        }
+        if (node.Fault is { } fault && !_isFaultLogged)
+        {
+            _isFaultLogged = true;
+            links.Close(place.Store.Number);
+            log.RegistersStopped(fault);
+        }
+        if (node.DiskTrouble != _diskTrouble)
+        {
+            _diskTrouble = node.DiskTrouble;
+            if (_diskTrouble is not null)
+            {
+                log.RegisterDiskTrouble(_diskTrouble);
+            }
+        }
+        return Instant.Min(next, followAt);
+    }
+}
