@@ -29,7 +29,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
     private readonly NodeFault _fault = new(setup.Log);
     private readonly ClusterInquiry _inquiry = new(setup);
 
-    /// <summary>The store in which the attempt has ended; null if that was before the stores.</summary>
+    /// <summary>The store in which the attempt has ended; null if that was in the keys, or before them.</summary>
     private StoreName? _endedIn;
 
     /// <summary>Whether the directory names no other member that could refill it. A joining one cannot.</summary>
@@ -83,7 +83,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
                 await parts.DisposeAsync();
                 try
                 {
-                    await new ClusterJoin(placed, attempt._inquiry).RepairAsync(attempt._endedIn, e, cancellation);
+                    await new Refill(placed, attempt._inquiry).BeginDamagedAsync(attempt._endedIn, e, cancellation);
                 }
                 catch (NodeStartException) when (given.Settings.Discovery is not null)
                 {

@@ -222,7 +222,7 @@ internal sealed class MemberDiscovery(
         if (_board.List!.Find(self.Id) is { } own && own.Identity != identity)
         {
             setup.Log.WaitingForCluster("this data directory is new, and only a majority of the members can refill it. "
-                + $"Start the other members. {ClusterJoin.RecoveryAdvice}");
+                + $"Start the other members. {Refill.RecoveryAdvice}");
         }
     }
 

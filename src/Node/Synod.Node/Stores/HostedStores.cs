@@ -42,7 +42,7 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
 
     public IEnumerable<IHostedStore> All => _open.Select(static entry => entry.Store);
 
-    /// <summary>The store whose files were being opened when the start failed; null if there is none.</summary>
+    /// <summary>The store beside the keys whose files were being opened when the start failed, or null.</summary>
     public StoreName? Opening { get; private set; }
 
     /// <summary>The status of this node's copy of every store of the cluster, the keys first.</summary>
