@@ -503,9 +503,9 @@ BUGS += REDIS_BUGS
 QUEUES = "src/Apis/Synod.Api.Etcd/Coordination/"
 LOCK_BUGS = [
     ("lock: cleanup of an owner", "a cancelled call deletes its key although that has become the owner", [
-        (QUEUES + "QueueCleanup.cs", "OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision)",
-         "BUG ? OwnershipQueue.Fence(mine.Key.Span, mine.CreateRevision)\n"
-         "                    : OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision)")]),
+        (QUEUES + "QueueCleanup.cs", "LockQueue.Fence(blocker.Key, blocker.CreateRevision)",
+         "BUG ? LockQueue.Fence(mine.Key.Span, mine.CreateRevision)\n"
+         "                    : LockQueue.Fence(blocker.Key, blocker.CreateRevision)")]),
     ("lock: lost wake-up", "a waiter misses a deletion in the revision after its read", [
         (QUEUES + "OwnershipQueue.cs", "WatchRange.Single(mine.Key)], position.Revision + 1,",
          "WatchRange.Single(mine.Key)], position.Revision + (BUG ? 2 : 1),")]),

@@ -2,6 +2,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
 using Synod.Coordination;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
@@ -45,15 +46,6 @@ internal sealed class OwnershipQueue(
 
     /// <summary>The store, with the rights of the caller.</summary>
     public StoreAccess Store => access;
-
-    /// <summary>The range of all keys in the queue of a name.</summary>
-    public static WatchRange RangeOf(ReadOnlySpan<byte> name) =>
-        WatchRange.Below((byte[])[.. name, (byte)'/'], (byte[])[.. name, (byte)'/' + 1]);
-
-    /// <summary>Holds while a key has a revision. A missing key has the revision 0.</summary>
-    public static Comparison Fence(
-        ReadOnlySpan<byte> key, long revision, ComparisonTarget target = ComparisonTarget.CreateRevision) =>
-        new() { Key = key, Target = target, Result = ComparisonResult.Equal, Number = revision };
 
     /// <summary>
     /// Joins the queue of a name and waits until its key is the oldest. If the wait fails or is cancelled, the key is
@@ -107,7 +99,7 @@ internal sealed class OwnershipQueue(
         access.WriteAsync<TxnOutcome>(writer =>
         {
             writer.Txn(new TxnShape(1, 1, 0));
-            writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
+            writer.Compare(LockQueue.Fence(entry.Key.Span, entry.CreateRevision));
             writer.Put(new PutOperation
             {
                 Key = entry.Key.Span,
@@ -122,7 +114,7 @@ internal sealed class OwnershipQueue(
     public Task<TxnOutcome> RemoveAsync(QueueEntry entry) => access.WriteAsync<TxnOutcome>(writer =>
     {
         writer.Txn(new TxnShape(1, 1, 0));
-        writer.Compare(Fence(entry.Key.Span, entry.CreateRevision));
+        writer.Compare(LockQueue.Fence(entry.Key.Span, entry.CreateRevision));
         writer.DeleteRange(new DeleteOperation { Key = entry.Key.Span });
     });
 
@@ -130,12 +122,12 @@ internal sealed class OwnershipQueue(
     public Task<(StoredKeyValue? Owner, long Revision)> OwnerAsync(
         ReadOnlyMemory<byte> name, CancellationToken cancelled) =>
         access.ReadAsync(
-            (rights, _) => rights.MayWatch(RangeOf(name.Span)),
-            store => (QueuePosition.OwnerOf(store, name.Span), store.CurrentRevision), cancelled);
+            (rights, _) => rights.MayWatch(LockQueue.RangeOf(name.Span)),
+            store => (LockQueue.OldestKey(store, name.Span), store.CurrentRevision), cancelled);
 
     /// <summary>Waits until a key of a queue changes after a revision.</summary>
     public Task WaitForChangeAsync(ReadOnlyMemory<byte> name, long revision, CancellationToken cancelled) =>
-        access.WaitForChangeAsync([RangeOf(name.Span)], revision + 1, deletesOnly: false, time, cancelled);
+        access.WaitForChangeAsync([LockQueue.RangeOf(name.Span)], revision + 1, deletesOnly: false, time, cancelled);
 
     private async Task<QueueEntry> EnqueueAsync(ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte> value)
     {
@@ -143,7 +135,7 @@ internal sealed class OwnershipQueue(
         var outcome = await access.WriteAsync<TxnOutcome>(writer =>
         {
             writer.Txn(new TxnShape(1, 1, 1));
-            writer.Compare(Fence(key, 0));
+            writer.Compare(LockQueue.Fence(key, 0));
             writer.Put(new PutOperation { Key = key, Value = value.Span, Lease = lease });
             writer.Range(new RangeQuery { Key = key });
         }).ConfigureAwait(false);
@@ -274,6 +266,6 @@ internal sealed class OwnershipQueue(
     private Task<QueuePosition> PositionAsync(
         ReadOnlyMemory<byte> name, QueueEntry mine, bool asksQuorum, CancellationToken cancelled) =>
         access.ReadAsync(
-            (rights, _) => rights.MayWatch(RangeOf(name.Span)), store => QueuePosition.Of(store, name.Span, mine),
-            cancelled, asksQuorum);
+            (rights, _) => rights.MayWatch(LockQueue.RangeOf(name.Span)),
+            store => QueuePosition.Of(store, name.Span, mine), cancelled, asksQuorum);
 }

@@ -1,8 +1,7 @@
-using Synod.Coordination;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Outcomes;
-using Synod.KeyValue.Reads;
 
 namespace Synod.Api.Etcd.Coordination;
 
@@ -30,7 +29,7 @@ internal static class QueueCleanup
         access.WriteAsync<TxnOutcome>(writer =>
         {
             writer.Txn(new TxnShape(1, 1, 0));
-            writer.Compare(OwnershipQueue.Fence(entry.Key.Span, entry.CreateRevision));
+            writer.Compare(LockQueue.Fence(entry.Key.Span, entry.CreateRevision));
             writer.Put(new PutOperation { Key = entry.Key.Span, KeepValue = true, KeepLease = true });
         });
 
@@ -42,10 +41,10 @@ internal static class QueueCleanup
             var outcome = await access.WriteAsync<TxnOutcome>(writer =>
             {
                 writer.Txn(new TxnShape(1 + blockers.Count, 1, 0));
-                writer.Compare(OwnershipQueue.Fence(mine.Key.Span, mine.CreateRevision, ComparisonTarget.ModRevision));
+                writer.Compare(LockQueue.Fence(mine.Key.Span, mine.CreateRevision, ComparisonTarget.ModRevision));
                 foreach (var blocker in blockers)
                 {
-                    writer.Compare(OwnershipQueue.Fence(blocker.Key, blocker.CreateRevision));
+                    writer.Compare(LockQueue.Fence(blocker.Key, blocker.CreateRevision));
                 }
                 writer.DeleteRange(new DeleteOperation { Key = mine.Key.Span });
             }).ConfigureAwait(false);
@@ -60,55 +59,27 @@ internal static class QueueCleanup
     private static Task<List<Candidate>> ReadBlockersAsync(
         StoreAccess access, ReadOnlyMemory<byte> name, QueueEntry mine) =>
         access.ReadAsync(
-            (rights, _) => rights.MayWatch(OwnershipQueue.RangeOf(name.Span)),
+            (rights, _) => rights.MayWatch(LockQueue.RangeOf(name.Span)),
             store => BlockersOf(store, name.Span, mine), CancellationToken.None, asksQuorum: false);
 
     /// <summary>Older keys that fill the name: one as a rule, or all places of a semaphore. Otherwise none.</summary>
     private static List<Candidate> BlockersOf(OrderedStore store, ReadOnlySpan<byte> name, QueueEntry mine)
     {
-        var range = OwnershipQueue.RangeOf(name);
-        var queue = new OlderCandidates(name.Length + 1, mine);
-        store.Range(new RangeQuery { Key = range.First.Span, RangeEnd = range.End.Span }, ref queue);
-        if (!queue.IsUnchanged || queue.All.Count == 0)
+        var older = LockQueue.CandidatesBefore(store, name, mine.CreateRevision);
+        if (older.Count == 0 || LockQueue.ModRevisionOf(store, mine.Key.Span) != mine.CreateRevision)
         {
             return [];
         }
-        var places = queue.All.Min(static candidate => candidate.HoldersMax);
-        if (places > Math.Min(queue.All.Count, BlockersMax))
+        var places = older.Min(static candidate => candidate.HoldersMax);
+        if (places > Math.Min(older.Count, BlockersMax))
         {
             return [];
         }
         // The newest keys stay longest.
         return
         [
-            .. queue.All.OrderBy(static candidate => candidate.HoldersMax)
+            .. older.OrderBy(static candidate => candidate.HoldersMax)
                 .ThenByDescending(static candidate => candidate.CreateRevision).Take(places),
         ];
-    }
-
-    private readonly record struct Candidate(byte[] Key, long CreateRevision, int HoldersMax);
-
-    private struct OlderCandidates(int prefixLength, QueueEntry mine) : IKeyValueSink
-    {
-        public List<Candidate> All { get; } = [];
-
-        /// <summary>Whether the call's own key exists as the call has created it.</summary>
-        public bool IsUnchanged { get; private set; }
-
-        public void Take(in KeyValueView keyValue)
-        {
-            var ending = keyValue.Key[prefixLength..];
-            if (keyValue.Key.SequenceEqual(mine.Key.Span))
-            {
-                IsUnchanged = keyValue.ModRevision == mine.CreateRevision;
-            }
-            else if (keyValue.CreateRevision < mine.CreateRevision && QueueKeys.IsCandidate(ending, keyValue.Lease))
-            {
-                var mark = QueueKeys.MarkOf(keyValue.Value, keyValue.CreateRevision, keyValue.ModRevision);
-                All.Add(new Candidate(
-                    keyValue.Key.ToArray(), keyValue.CreateRevision,
-                    QueueKeys.HoldersMaxOf(ending, keyValue.Lease, mark)));
-            }
-        }
     }
 }

@@ -4,6 +4,7 @@ using Synod.Api.Etcd.Services;
 using Synod.Contracts;
 using Synod.Coordination;
 using Synod.KeyValue;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
 
@@ -61,7 +62,7 @@ internal sealed class QueueEntryCall(
 
     private QueueEntry? FindUnchangedWaiter(OrderedStore store)
     {
-        if (QueuePosition.Find(store, key.Span) is not { } found || found.ModRevision != found.CreateRevision)
+        if (LockQueue.Find(store, key.Span) is not { } found || found.ModRevision != found.CreateRevision)
         {
             return null;
         }

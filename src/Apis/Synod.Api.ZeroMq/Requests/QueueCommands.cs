@@ -1,5 +1,6 @@
 using Synod.Coordination;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Outcomes;
 
 namespace Synod.Api.ZeroMq.Requests;
@@ -67,7 +68,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
         while (true)
         {
             var (place, revision) = await calls.ReadAsync(
-                request, QueuePlace.RangeOf(request[0].Span),
+                request, LockQueue.RangeOf(request[0].Span),
                 store => (QueuePlace.Read(store, request[0], lease, mode, value), store.CurrentRevision))
                 .ConfigureAwait(false);
             if (place.IsData)
@@ -130,13 +131,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
         {
             var isRight = place is { Token: > 0, HasValue: true };
             writer.Txn(new TxnShape(1, isRight ? 0 : 1, 0));
-            writer.Compare(new Comparison
-            {
-                Key = place.Key.Span,
-                Target = ComparisonTarget.CreateRevision,
-                Result = ComparisonResult.Equal,
-                Number = place.Token,
-            });
+            writer.Compare(LockQueue.Fence(place.Key.Span, place.Token));
             if (!isRight)
             {
                 writer.Put(new PutOperation { Key = place.Key.Span, Value = value.Span, Lease = lease });
@@ -150,8 +145,9 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
         while (true)
         {
             var (owner, revision) = await calls.ReadAsync(
-                request, QueuePlace.RangeOf(request[0].Span),
-                store => (QueuePlace.OwnerOf(store, request[0].Span), store.CurrentRevision)).ConfigureAwait(false);
+                request, LockQueue.RangeOf(request[0].Span),
+                store => (LockQueue.OldestCandidate(store, request[0].Span), store.CurrentRevision))
+                .ConfigureAwait(false);
             var left = options.WaitMax - time.GetElapsedTime(since);
             if ((owner?.ModRevision ?? 0) != known || left <= TimeSpan.Zero)
             {
@@ -167,7 +163,7 @@ internal sealed class QueueCommands(StoreCalls calls, ZeroMqApiOptions options, 
                 return;
             }
             await calls.WaitForChangeAsync(
-                request.Caller, QueuePlace.RangeOf(request[0].Span), revision, deletesOnly: false, left, time)
+                request.Caller, LockQueue.RangeOf(request[0].Span), revision, deletesOnly: false, left, time)
                 .ConfigureAwait(false);
         }
     }

@@ -1,6 +1,6 @@
 using Synod.Coordination;
 using Synod.KeyValue;
-using Synod.KeyValue.Reads;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Watches;
 
 namespace Synod.Api.ZeroMq.Requests;
@@ -37,81 +37,29 @@ internal readonly record struct QueuePlace(
     /// <summary>Whether the key exists, but other clients take it for data.</summary>
     public bool IsData { get; private init; }
 
-    /// <summary>The keys of a queue.</summary>
-    public static WatchRange RangeOf(ReadOnlySpan<byte> name) =>
-        WatchRange.Below((byte[])[.. name, (byte)'/'], (byte[])[.. name, (byte)'/' + 1]);
-
     public static QueuePlace Read(
         OrderedStore store, ReadOnlyMemory<byte> name, long lease, LockMode mode, ReadOnlyMemory<byte> value)
     {
         var key = QueueKeys.KeyOf(name.Span, lease);
-        var queue = RangeOf(name.Span);
-        var mine = new First([]);
-        store.Range(new RangeQuery { Key = key }, ref mine);
-        if (mine.All is not [var own])
+        var queue = LockQueue.RangeOf(name.Span);
+        if (LockQueue.Find(store, key) is not { } own)
         {
             return new QueuePlace(key, 0, false, false, queue);
         }
-        var older = new Older(name.Length + 1, own.CreateRevision, mode);
-        store.Range(new RangeQuery { Key = queue.First.Span, RangeEnd = queue.End.Span }, ref older);
+        var rivals = LockQueue.CandidatesBefore(
+            store, name.Span, own.CreateRevision, exceptShared: mode == LockMode.Shared);
+        var holdersMax = rivals.Select(static rival => rival.HoldersMax).Append(Math.Max(1, mode.HoldersMax)).Min();
+        var blocker = mode.HoldersMax <= 1 && rivals.Count > 0
+            ? WatchRange.Single(rivals.MaxBy(static rival => rival.CreateRevision).Key)
+            : queue;
         var stored = mode == LockMode.Exclusive
             ? own.Value.Span : QueueKeys.MarkOf(own.Value.Span, own.CreateRevision, own.ModRevision);
         // The release 0.1.0 has stored the key of a semaphore without a value. Its client can continue.
         var hasValue = stored.SequenceEqual(value.Span) || (mode.HoldersMax > 1 && own.Value.IsEmpty);
-        return new QueuePlace(
-            key, own.CreateRevision, older.Count < older.HoldersMax, hasValue,
-            mode.HoldersMax <= 1 && older.Newest is { } blocker ? WatchRange.Single(blocker) : queue)
+        return new QueuePlace(key, own.CreateRevision, rivals.Count < holdersMax, hasValue, blocker)
         {
             IsShared = QueueKeys.IsMark(own.Value.Span),
             IsData = !QueueKeys.IsCandidate(key.AsSpan(name.Length + 1), own.Lease),
         };
-    }
-
-    /// <summary>The oldest key of a queue, which belongs to the owner; null if the queue is empty.</summary>
-    public static StoredKeyValue? OwnerOf(OrderedStore store, ReadOnlySpan<byte> name)
-    {
-        var queue = RangeOf(name);
-        var all = new First([]);
-        store.Range(new RangeQuery { Key = queue.First.Span, RangeEnd = queue.End.Span }, ref all);
-        var prefix = name.Length + 1;
-        return all.All.Where(key => QueueKeys.IsCandidate(key.Key.Span[prefix..], key.Lease))
-            .MinBy(static key => key.CreateRevision);
-    }
-
-    private readonly struct First(List<StoredKeyValue> all) : IKeyValueSink
-    {
-        public List<StoredKeyValue> All => all;
-
-        public void Take(in KeyValueView keyValue) => all.Add(new StoredKeyValue(in keyValue));
-    }
-
-    /// <summary>Counts the clients that are before another one and cannot share the lock with it.</summary>
-    private struct Older(int prefix, long createRevision, LockMode mode) : IKeyValueSink
-    {
-        private long _newest;
-
-        public int Count { get; private set; }
-
-        public int HoldersMax { get; private set; } = Math.Max(1, mode.HoldersMax);
-
-        public byte[]? Newest { get; private set; }
-
-        public void Take(in KeyValueView keyValue)
-        {
-            var ending = keyValue.Key[prefix..];
-            var mark = QueueKeys.MarkOf(keyValue.Value, keyValue.CreateRevision, keyValue.ModRevision);
-            if (keyValue.CreateRevision >= createRevision || !QueueKeys.IsCandidate(ending, keyValue.Lease)
-                || (mode == LockMode.Shared && QueueKeys.IsShared(ending, keyValue.Lease, mark)))
-            {
-                return;
-            }
-            Count++;
-            HoldersMax = Math.Min(HoldersMax, QueueKeys.HoldersMaxOf(ending, keyValue.Lease, mark));
-            if (keyValue.CreateRevision > _newest)
-            {
-                _newest = keyValue.CreateRevision;
-                Newest = keyValue.Key.ToArray();
-            }
-        }
     }
 }

@@ -6,6 +6,7 @@ using Synod.Api.Etcd.Leases;
 using Synod.Api.Etcd.Services;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Coordination;
 using Synod.KeyValue.Outcomes;
 using Synod.Protocol.Etcd;
 
@@ -306,7 +307,7 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
     private async Task<bool> HasMyKeyAsync() => !(await Queue.Store.WriteAsync<TxnOutcome>(static writer =>
     {
         writer.Txn(new TxnShape(1, 0, 0));
-        writer.Compare(OwnershipQueue.Fence("name/2"u8, revision: 0));
+        writer.Compare(LockQueue.Fence("name/2"u8, revision: 0));
     })).Succeeded;
 
     private Task<QueueEntry> AcquireAsync(long lease, string value = "", CancellationToken cancelled = default) => Queue
