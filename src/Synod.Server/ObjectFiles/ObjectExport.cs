@@ -1,4 +1,5 @@
 using MessagePack;
+using Synod.Objects.Client.Remote;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
 using Synod.Objects.Storage;
@@ -87,10 +88,10 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
             for (var left = reader.ReadArrayHeader(); left > 0; left--)
             {
                 reader.ReadArrayHeader();
-                var oid = ZeoClient.ReadId(ref reader);
+                var oid = reader.ReadOptionalNumber();
                 var data = reader.ReadBytes() is { } bytes
                     ? System.Buffers.BuffersExtensions.ToArray(bytes) : default(ReadOnlyMemory<byte>?);
-                _writer.Add(new FileRecord(oid, data, ZeoClient.ReadId(ref reader)));
+                _writer.Add(new FileRecord(oid, data, reader.ReadOptionalNumber()));
                 blobBytes += reader.ReadBoolean() ? CopyBlob(client, oid, transaction.Tid) : 0;
             }
             (tid, place) = (transaction.Tid, reader.ReadInt32());
@@ -134,12 +135,11 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
         try
         {
             client.Ask(
-                "sendBlob",
+                "sendBlob", 2,
                 (ref MessagePackWriter writer) =>
                 {
-                    writer.WriteArrayHeader(2);
-                    ZeoClient.WriteId(ref writer, oid);
-                    ZeoClient.WriteId(ref writer, tid);
+                    writer.WriteNumber(oid);
+                    writer.WriteNumber(tid);
                 },
                 (name, arguments) =>
                 {
@@ -162,7 +162,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
 
     private static FileTransaction ReadInfo(ref MessagePackReader reader)
     {
-        var tid = ZeoClient.ReadId(ref reader);
+        var tid = reader.ReadOptionalNumber();
         var status = (byte)(reader.ReadString() is [var one] ? one : ' ');
         var (user, description) = (reader.ReadBytes(), reader.ReadBytes());
         return new FileTransaction(
@@ -173,14 +173,13 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
     private static ulong FirstFrom(ZeoClient client, ulong tid)
     {
         var reader = new MessagePackReader(AskFrom(client, tid, 0));
-        return reader.ReadArrayHeader() > 0 && reader.ReadArrayHeader() > 0 ? ZeoClient.ReadId(ref reader) : 0;
+        return reader.ReadArrayHeader() > 0 && reader.ReadArrayHeader() > 0 ? reader.ReadOptionalNumber() : 0;
     }
 
     private static ReadOnlyMemory<byte> AskFrom(ZeoClient client, ulong tid, int place) =>
-        client.Ask("copyTransactions", (ref MessagePackWriter writer) =>
+        client.Ask("copyTransactions", 2, (ref MessagePackWriter writer) =>
         {
-            writer.WriteArrayHeader(2);
-            ZeoClient.WriteId(ref writer, tid);
+            writer.WriteNumber(tid);
             writer.Write(place);
         });
 }

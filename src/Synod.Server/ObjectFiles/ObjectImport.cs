@@ -1,4 +1,5 @@
 using MessagePack;
+using Synod.Objects.Client.Remote;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
 using Synod.Objects.Transactions;
@@ -133,15 +134,14 @@ internal sealed class ObjectImport(
         {
             return;
         }
-        client.Request("restoreTransactions", (ref MessagePackWriter writer) =>
+        client.Request("restoreTransactions", 2, (ref MessagePackWriter writer) =>
         {
-            writer.WriteArrayHeader(2);
-            ZeoClient.WriteId(ref writer, _last);
+            writer.WriteNumber(_last);
             writer.WriteArrayHeader(_batch.Count);
             foreach (var (transaction, records) in _batch)
             {
                 writer.WriteArrayHeader(6);
-                ZeoClient.WriteId(ref writer, transaction.Tid);
+                writer.WriteNumber(transaction.Tid);
                 writer.Write(((char)transaction.Status).ToString());
                 writer.Write(transaction.User.Span);
                 writer.Write(transaction.Description.Span);
@@ -150,7 +150,7 @@ internal sealed class ObjectImport(
                 foreach (var record in records)
                 {
                     writer.WriteArrayHeader(3);
-                    ZeoClient.WriteId(ref writer, record.Oid);
+                    writer.WriteNumber(record.Oid);
                     TransactionParts.WriteContent(ref writer, record);
                 }
             }

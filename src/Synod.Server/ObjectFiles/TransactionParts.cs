@@ -1,4 +1,5 @@
 using MessagePack;
+using Synod.Objects.Client.Remote;
 using Synod.Objects.FileStorage;
 using Synod.Server.CommandLine;
 
@@ -77,11 +78,10 @@ internal sealed class TransactionParts(
         {
             SendChunks(blob);
         }
-        client.Tell(blob is null ? "restorea" : "restoreBlobEnd", (ref MessagePackWriter writer) =>
+        client.Tell(blob is null ? "restorea" : "restoreBlobEnd", 5, (ref MessagePackWriter writer) =>
         {
-            writer.WriteArrayHeader(5);
-            ZeoClient.WriteId(ref writer, restored.Oid);
-            ZeoClient.WriteId(ref writer, _tid);
+            writer.WriteNumber(restored.Oid);
+            writer.WriteNumber(_tid);
             WriteContent(ref writer, restored);
             writer.Write(Number);
         });
@@ -96,11 +96,11 @@ internal sealed class TransactionParts(
             return;
         }
         Begin();
-        var vote = new MessagePackReader(client.Ask("vote", WriteNumber));
+        var vote = new MessagePackReader(client.Ask("vote", 1, WriteTransaction));
         // After the vote no earlier attempt to send this transaction can succeed, because it needs the same locks.
-        var newest = ZeoClient.IdIn(client.Ask("lastTransaction", ZeoClient.NoArguments));
+        var newest = ZeoClient.IdIn(client.Ask("lastTransaction", 0, ZeoClient.NoArguments));
         if (vote.ReadArrayHeader() > 0 || newest != _last
-            || ZeoClient.IdIn(client.Ask("tpc_finish", WriteNumber)) != _tid)
+            || ZeoClient.IdIn(client.Ask("tpc_finish", 1, WriteTransaction)) != _tid)
         {
             throw new TransferInterruptedException("another client has written to the database");
         }
@@ -118,7 +118,7 @@ internal sealed class TransactionParts(
         {
             writer.WriteNil();
         }
-        ZeoClient.WriteId(ref writer, record.DataTid);
+        writer.WriteNumber(record.DataTid);
     }
 
     private static bool IsCut(ref long bytes, in FileRecord record, long bytesMax)
@@ -139,14 +139,13 @@ internal sealed class TransactionParts(
             return;
         }
         _isOpen = true;
-        client.Tell("tpc_begin", (ref MessagePackWriter writer) =>
+        client.Tell("tpc_begin", 6, (ref MessagePackWriter writer) =>
         {
-            writer.WriteArrayHeader(6);
             writer.Write(Number);
             writer.Write(transaction.User.Span);
             writer.Write(transaction.Description.Span);
             ExtensionMap.Write(ref writer, transaction.Extension);
-            ZeoClient.WriteId(ref writer, _tid);
+            writer.WriteNumber(_tid);
             writer.Write(((char)transaction.Status).ToString());
         });
     }
@@ -154,22 +153,14 @@ internal sealed class TransactionParts(
     private void SendChunks(string blob)
     {
         using var stream = File.OpenRead(blob);
-        client.Tell("storeBlobStart", ZeoClient.NoArguments);
+        client.Tell("storeBlobStart", 0, ZeoClient.NoArguments);
         var buffer = new byte[ChunkBytes];
         while (stream.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) is var length and > 0)
         {
             SentBytes += length;
-            client.Tell("storeBlobChunk", (ref MessagePackWriter writer) =>
-            {
-                writer.WriteArrayHeader(1);
-                writer.Write(buffer.AsSpan(0, length));
-            });
+            client.Tell("storeBlobChunk", 1, (ref MessagePackWriter writer) => writer.Write(buffer.AsSpan(0, length)));
         }
     }
 
-    private static void WriteNumber(ref MessagePackWriter writer)
-    {
-        writer.WriteArrayHeader(1);
-        writer.Write(Number);
-    }
+    private static void WriteTransaction(ref MessagePackWriter writer) => writer.Write(Number);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net;
@@ -6,19 +5,19 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using MessagePack;
+using Synod.Objects.Client.Remote;
 
 namespace Synod.Server.ObjectFiles;
 
-/// <summary>Writes the array with the arguments of a call.</summary>
-internal delegate void ArgumentWriter(ref MessagePackWriter writer);
-
-/// <summary>A connection to the ZEO port of a node, for copies of a database. One thread uses it.</summary>
+/// <summary>
+/// A connection to the ZEO port of a node, for copies of a database. One thread uses it, and blocks while the node or
+/// the file is slow. The messages are those of the client library (<see cref="ZeoFrames"/>).
+/// </summary>
 internal sealed class ZeoClient : IDisposable
 {
     private const int LengthBytes = sizeof(int);
     private const int BufferBytes = 256 * 1024;
     private const int MessageBytesMax = 256 * 1024 * 1024;
-    private const string ReplyName = ".reply";
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
@@ -32,7 +31,7 @@ internal sealed class ZeoClient : IDisposable
     private readonly Stream _network;
     private readonly BufferedStream _input;
     private readonly BufferedStream _output;
-    private readonly ArrayBufferWriter<byte> _message = new();
+    private readonly ZeoFrames _frames = new();
     private int _lastId;
     private long _sent;
 
@@ -64,16 +63,14 @@ internal sealed class ZeoClient : IDisposable
                 secured.AuthenticateAsClient(tls);
             }
             (_input, _output) = (new BufferedStream(_network, BufferBytes), new BufferedStream(_network, BufferBytes));
-            var greeting = ReadMessage();
-            if (!greeting.AsSpan().SequenceEqual("M5"u8))
+            if (!ReadMessage().AsSpan().SequenceEqual(ZeoFrames.Version))
             {
                 throw new TransferInterruptedException("it does not speak the protocol M5 of ZEO");
             }
-            Send(greeting);
+            _frames.AddVersion(); // It leaves with the first call.
             _network.ReadTimeout = (int)AnswerTimeout.TotalMilliseconds;
-            LastTid = IdIn(Ask("register", (ref MessagePackWriter writer) =>
+            LastTid = IdIn(Ask("register", 2, (ref MessagePackWriter writer) =>
             {
-                writer.WriteArrayHeader(2);
                 writer.Write(storage);
                 writer.Write(isReadOnly);
             }));
@@ -89,32 +86,35 @@ internal sealed class ZeoClient : IDisposable
         }
     }
 
+    public static ArgumentWriter NoArguments { get; } = static (ref MessagePackWriter _) => { };
+
     /// <summary>The newest transaction of the cluster when the connection was made; 0 for none.</summary>
     public ulong LastTid { get; }
 
     /// <summary>Calls a method without an answer.</summary>
     /// <exception cref="TransferInterruptedException">The connection is lost.</exception>
-    public void Tell(string method, ArgumentWriter arguments) => Call(0, wantsAnswer: false, method, arguments);
+    public void Tell(string method, int count, ArgumentWriter arguments) => Call(0, method, count, arguments);
 
     /// <summary>Calls a method. <see cref="Answer"/> returns its answer after those of earlier calls.</summary>
     /// <exception cref="TransferInterruptedException">The connection is lost.</exception>
-    public void Request(string method, ArgumentWriter arguments)
+    public void Request(string method, int count, ArgumentWriter arguments)
     {
-        Call(++_lastId, wantsAnswer: true, method, arguments);
+        Call(++_lastId, method, count, arguments);
         Guard(_output.Flush);
     }
 
     /// <summary>Calls a method and waits for its answer.</summary>
     /// <param name="method">The method.</param>
-    /// <param name="arguments">Writes the array of arguments.</param>
+    /// <param name="count">The number of arguments.</param>
+    /// <param name="arguments">Writes them.</param>
     /// <param name="push">Gets the name and the arguments of messages that arrive before the answer.</param>
     /// <returns>The encoded result.</returns>
     /// <exception cref="TransferInterruptedException">The connection is lost.</exception>
     /// <exception cref="ZeoErrorException">The node has refused the call.</exception>
     public ReadOnlyMemory<byte> Ask(
-        string method, ArgumentWriter arguments, Action<string, ReadOnlyMemory<byte>>? push = null)
+        string method, int count, ArgumentWriter arguments, Action<string, ReadOnlyMemory<byte>>? push = null)
     {
-        Request(method, arguments);
+        Request(method, count, arguments);
         return Answer(push);
     }
 
@@ -129,17 +129,14 @@ internal sealed class ZeoClient : IDisposable
         {
             var message = ReadMessage();
             var reader = new MessagePackReader(message);
-            reader.ReadArrayHeader();
-            reader.Skip(); // The number of the call. The order is enough, because a wrong one ends the copy.
-            var isError = reader.ReadInt32() > 1;
-            var name = reader.ReadString();
+            var header = ZeoHeader.Read(ref reader);
             var value = message.AsMemory((int)reader.Consumed);
-            if (name != ReplyName)
+            if (header.IsReply)
             {
-                push?.Invoke(name!, value);
-                continue;
+                // The order is enough to find the call, because a wrong one ends the copy.
+                return header.IsError ? throw new ZeoErrorException(ZeoRefusal.Read(ref reader)) : value;
             }
-            return isError ? throw ZeoErrorException.Read(value) : value;
+            push?.Invoke(header.Method, value);
         }
     }
 
@@ -148,56 +145,27 @@ internal sealed class ZeoClient : IDisposable
     {
         if (Stopwatch.GetElapsedTime(_sent) > KeepAliveEvery)
         {
-            Ask("ping", NoArguments);
+            Ask("ping", 0, NoArguments);
         }
     }
-
-    /// <summary>Writes an empty array.</summary>
-    public static void NoArguments(ref MessagePackWriter writer) => writer.WriteArrayHeader(0);
-
-    /// <summary>Writes a number of an object or a transaction.</summary>
-    public static void WriteId(ref MessagePackWriter writer, ulong id)
-    {
-        writer.WriteBinHeader(sizeof(ulong));
-        BinaryPrimitives.WriteUInt64BigEndian(writer.GetSpan(sizeof(ulong)), id);
-        writer.Advance(sizeof(ulong));
-    }
-
-    /// <summary>Reads a number of an object or a transaction; nil is 0.</summary>
-    public static ulong ReadId(ref MessagePackReader reader) =>
-        reader.ReadBytes() is { } bytes ? BinaryPrimitives.ReadUInt64BigEndian(bytes.ToArray()) : 0;
 
     /// <summary>Reads an answer that is a number of a transaction.</summary>
     public static ulong IdIn(ReadOnlyMemory<byte> answer)
     {
         var reader = new MessagePackReader(answer);
-        return ReadId(ref reader);
+        return reader.ReadOptionalNumber();
     }
 
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose(); // Nothing that was not sent matters.
 
-    private void Call(int id, bool wantsAnswer, string method, ArgumentWriter arguments)
+    private void Call(int id, string method, int count, ArgumentWriter arguments)
     {
         _sent = Stopwatch.GetTimestamp();
-        _message.ResetWrittenCount();
-        var writer = new MessagePackWriter(_message);
-        writer.WriteArrayHeader(4);
-        writer.Write(id);
-        writer.Write(!wantsAnswer);
-        writer.Write(method);
-        arguments(ref writer);
-        writer.Flush();
-        Send(_message.WrittenMemory);
+        _frames.Add(id, method, count, arguments);
+        Guard(() => _output.Write(_frames.Written.Span));
+        _frames.Clear();
     }
-
-    private void Send(ReadOnlyMemory<byte> message) => Guard(() =>
-    {
-        Span<byte> length = stackalloc byte[LengthBytes];
-        BinaryPrimitives.WriteInt32BigEndian(length, message.Length);
-        _output.Write(length);
-        _output.Write(message.Span);
-    });
 
     private byte[] ReadMessage()
     {
@@ -230,21 +198,7 @@ internal sealed class ZeoClient : IDisposable
 internal sealed class TransferInterruptedException(string message) : Exception(message);
 
 /// <summary>The node has refused a call.</summary>
-/// <param name="name">The name of the exception in Python.</param>
-/// <param name="message">What the node says about it.</param>
-internal sealed class ZeoErrorException(string name, string message) : Exception(message)
+internal sealed class ZeoErrorException(ZeoRefusal refusal) : Exception(refusal.Message)
 {
-    /// <summary>The object or the blob does not exist.</summary>
-    public bool IsMissing => name == "ZODB.POSException.POSKeyError";
-
-    /// <summary>Reads the value of an error answer.</summary>
-    public static ZeoErrorException Read(ReadOnlyMemory<byte> value)
-    {
-        var reader = new MessagePackReader(value);
-        reader.ReadArrayHeader();
-        var name = reader.ReadString() ?? "";
-        var hasText = reader.NextMessagePackType == MessagePackType.Array && reader.ReadArrayHeader() > 0
-            && reader.NextMessagePackType == MessagePackType.String;
-        return new ZeoErrorException(name, hasText ? reader.ReadString()! : name);
-    }
+    public bool IsMissing => refusal.IsMissing;
 }

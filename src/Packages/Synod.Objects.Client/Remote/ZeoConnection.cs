@@ -210,19 +210,15 @@ internal sealed class ZeoConnection : IAsyncDisposable
             return;
         }
         var reader = new MessagePackReader(frame);
-        reader.ReadArrayHeader();
-        var id = reader.ReadInt32();
-        var isError = reader.NextMessagePackType == MessagePackType.Boolean
-            ? reader.ReadBoolean() : reader.ReadInt32() != 0;
-        var method = reader.ReadString();
-        if (method == ".reply")
+        var header = ZeoHeader.Read(ref reader);
+        if (header.IsReply)
         {
-            if (_calls.TryGetValue(id, out var call))
+            if (_calls.TryGetValue(header.Id, out var call))
             {
-                call.Take(isError, ref reader);
+                call.Take(header.IsError, ref reader);
             }
         }
-        else if (method == "invalidateTransaction" && _changed is not null)
+        else if (header.Method == "invalidateTransaction" && _changed is not null)
         {
             reader.ReadArrayHeader();
             var tid = reader.ReadNumber();
@@ -233,7 +229,7 @@ internal sealed class ZeoConnection : IAsyncDisposable
             }
             _changed(tid, oids);
         }
-        else if (method == "info")
+        else if (header.Method == "info")
         {
             SizeChanged?.Invoke();
         }
@@ -271,7 +267,7 @@ internal sealed class ZeoConnection : IAsyncDisposable
         {
             if (isError)
             {
-                _done.TrySetException(ServerErrorException.Read(ref reader));
+                _done.TrySetException(new ServerErrorException(ZeoRefusal.Read(ref reader)));
             }
             else
             {
@@ -288,35 +284,10 @@ internal sealed class ConnectionLostException(Exception cause)
     : ObjectStoreException($"The connection to the server was lost: {cause.Message}", cause);
 
 /// <summary>A server has refused a call.</summary>
-internal sealed class ServerErrorException(string name, string text) : ObjectStoreException(
-    $"The server has refused the request: {(text.Length > 0 ? text : name)}")
+internal sealed class ServerErrorException(ZeoRefusal refusal)
+    : ObjectStoreException($"The server has refused the request: {refusal.Message}")
 {
-    /// <summary>Whether an object was changed or removed by others.</summary>
-    public bool IsConflict => name.EndsWith("ConflictError", StringComparison.Ordinal) || IsMissing;
+    public bool IsConflict => refusal.IsConflict;
 
-    /// <summary>Whether an object does not exist.</summary>
-    public bool IsMissing => name.EndsWith("POSKeyError", StringComparison.Ordinal);
-
-    /// <summary>Reads an error: the name of its class, and data that depend on it.</summary>
-    public static ServerErrorException Read(ref MessagePackReader reader)
-    {
-        reader.ReadArrayHeader();
-        var name = reader.ReadString() ?? "";
-        var texts = new List<string>();
-        if (reader.NextMessagePackType == MessagePackType.Array)
-        {
-            for (var left = reader.ReadArrayHeader(); left > 0; left--)
-            {
-                if (reader.NextMessagePackType == MessagePackType.String)
-                {
-                    texts.Add(reader.ReadString()!);
-                }
-                else
-                {
-                    reader.Skip();
-                }
-            }
-        }
-        return new ServerErrorException(name, string.Join(' ', texts));
-    }
+    public bool IsMissing => refusal.IsMissing;
 }

@@ -12,6 +12,7 @@ internal delegate T ResultReader<T>(ref MessagePackReader reader);
 
 /// <summary>
 /// Messages to a server: an array with an id, a flag, a name and arguments. The length comes first.
+/// The commands that import and export a database compile this file too.
 /// </summary>
 internal sealed class ZeoFrames
 {
@@ -23,6 +24,9 @@ internal sealed class ZeoFrames
 
     /// <summary>All frames.</summary>
     public ReadOnlyMemory<byte> Written => _frames.WrittenMemory;
+
+    /// <summary>Removes all frames, and keeps their memory.</summary>
+    public void Clear() => _frames.ResetWrittenCount();
 
     /// <summary>Adds the version.</summary>
     public ZeoFrames AddVersion()
@@ -69,6 +73,10 @@ internal static class NumberEncoding
         BinaryPrimitives.WriteUInt64BigEndian(writer.GetSpan(sizeof(ulong)), number);
         writer.Advance(sizeof(ulong));
     }
+
+    /// <summary>Reads a number, or 0 if there is none.</summary>
+    public static ulong ReadOptionalNumber(this ref MessagePackReader reader) =>
+        reader.TryReadNil() ? 0 : reader.ReadNumber();
 
     /// <summary>Reads a number.</summary>
     public static ulong ReadNumber(this ref MessagePackReader reader)
