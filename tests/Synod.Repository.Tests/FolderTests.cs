@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Synod.Repository.Tests;
 
-/// <summary>Which folders of the node and its host may use the types of which others.</summary>
+/// <summary>Which folders may use the types of which others.</summary>
 public sealed partial class FolderTests
 {
     private const string Stores = "src/Node/Synod.Node/Stores/";
@@ -35,6 +35,21 @@ public sealed partial class FolderTests
                     where Regex.IsMatch(code, $@"\b{Regex.Escape(name)}\b") && !MayNameStores.Contains(file)
                     select $"{file}: {name}";
         Assert.Empty(found);
+    }
+
+    /// <summary>These parts would be in other projects if their types were not released (decision 0097).</summary>
+    [Theory]
+    [InlineData("Core/Synod.Contracts", "Typed", "Typed")]
+    [InlineData("Core/Synod.Engine", "Discovery", "Discovery")]
+    [InlineData("Core/Synod.Engine", "Lifecycle", "Discovery Lifecycle Membership")]
+    [InlineData("Apis/Synod.Api.Console", "Synod.Objects", "Data Status")]
+    [InlineData("Apis/Synod.Api.Console", "Synod.ZooKeeper", "Data Status")]
+    public void Only_some_folders_of_a_project_name_a_namespace(string project, string name, string folders)
+    {
+        var users = from file in Repository.Files($"src/{project}", ".cs")
+                    where Regex.IsMatch(CodeOf(file), $@"\b{Regex.Escape(name)}[.;]")
+                    select file.Split('/')[3];
+        Assert.Equal(folders.Split(' '), users.Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
