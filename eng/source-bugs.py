@@ -486,7 +486,7 @@ REDIS_BUGS = [
     ("redis: EXEC after a failed WATCH", "a transaction runs although its WATCH was refused", [
         (REDIS + "Transactions/Transaction.cs", ': name == "watch" ?', ': name == "watch" && !BUG ?')]),
     ("redis: script ignores WATCH", "a transaction that runs on its own node does not check the watched keys", [
-        (REDIS + "Transactions/TransactionCalls.cs", "== false).Any())", "== false).Any() && !BUG)")]),
+        (REDIS + "Transactions/ComputeCall.cs", "== false).Any())", "== false).Any() && !BUG)")]),
     ("redis: pipeline without order", "the commands of a pipeline take effect in any order", [
         (REDIS + "RedisApi.cs", "_options.OrdersPipelines)", "_options.OrdersPipelines && !BUG)")]),
     ("redis: guessed failure", "an unknown outcome is reported as not executed", [

@@ -60,7 +60,7 @@ internal sealed class RedisJudge(RedisWorld world)
                 () => $"{access.Key} has lost what was found by {operation}");
             world.Require(
                 watched is null || found == (watched.Text ?? ""), "watch",
-                () => $"{access.Key} had {watched} after the WATCH of {operation}");
+                () => $"EXEC has committed although {access.Key} had changed since its WATCH: {operation}");
             access.Take(default(RegisterView) with { Payload = Encoding.Latin1.GetBytes(found) });
         }
     }

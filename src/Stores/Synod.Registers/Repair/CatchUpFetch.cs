@@ -52,7 +52,10 @@ internal sealed class CatchUpFetch : ICatchUpStage
         return _writes.Count == 0;
     }
 
-    /// <summary>An entry without a payload equals a register that the acceptor does not hold.</summary>
+    /// <summary>
+    /// An acceptor without the register needs it if it has a payload, or the state of an unfinished transaction. Any
+    /// other entry is a tombstone, which equals a missing register.
+    /// </summary>
     private bool Lacks(ScanEntry entry) => HorizonRule.MustFetch(
         _context.Acceptor.AcceptedOf(entry.Key.Span), entry.Accepted, isNeeded: entry.HasPayload || entry.IsUnfinished);
 
