@@ -140,6 +140,9 @@ BUGS = [
     ("watch skips the install", "watchers that are up to date miss what an installed snapshot brought", [
         (STORE + "Watches/WatchHub.New.cs", "if (_upToDate.Count == 0)",
          "if (_upToDate.Count == 0 || (store.CurrentRevision > _given + 20 && BUG))")]),
+    ("search skips the first revision", "a watcher that resumes misses an event at its first revision", [
+        (STORE + "Watches/RevisionSearch.cs", "if (versions[number].ModRevision < fromRevision)",
+         "if (versions[number].ModRevision < fromRevision || (versions[number].ModRevision == fromRevision && BUG))")]),
     ("compaction loses the last revision", "a compaction removes what must stay readable at its own revision", [
         (STORE + "Versions/KeySpace.Compact.cs", "Math.Min(CompactedRevision, Pinned)", "(Math.Min(CompactedRevision, Pinned) + (BUG ? 1 : 0))")]),
     ("compaction overtakes watchers", "watchers that are up to date do not get the events before a compaction", [

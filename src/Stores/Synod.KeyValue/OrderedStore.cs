@@ -8,6 +8,7 @@ using Synod.KeyValue.Reads;
 using Synod.KeyValue.Snapshots;
 using Synod.KeyValue.Values;
 using Synod.KeyValue.Versions;
+using Synod.KeyValue.Watches;
 using Synod.Paxos;
 
 namespace Synod.KeyValue;
@@ -224,6 +225,10 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// <returns>False if compaction has removed events at the position.</returns>
     public bool TryReadEvents<TSink>(ref EventPosition position, ref TSink sink, int eventsMax)
         where TSink : IEventSink, allows ref struct => _events.TryRead(ref position, ref sink, eventsMax);
+
+    /// <inheritdoc cref="RevisionSearch.TryRun"/>
+    internal bool TrySearch(RevisionSearch search, in WatchRange range, long fromRevision, int stepsMax) =>
+        search.TryRun(_space, range, fromRevision, stepsMax);
 
     /// <summary>
     /// Raises the revision and compacts everything before it. A store that was restored from a backup needs this,

@@ -8,11 +8,18 @@ namespace Synod.KeyValue.Watches;
 /// </summary>
 public sealed partial class WatchHub
 {
+    /// <summary>A search can be in vain, so a watcher gets one step of it for so many events of the history.</summary>
+    private const int EventsPerSearchStep = 8;
+
+    private readonly RevisionSearch _search = new();
+    private int _searchStepsLeft;
+
     private bool GiveHistory(OrderedStore store)
     {
         // While new events fill the turns, the history gets as much work. Otherwise its watchers would never catch up.
         var (left, sendSteps) =
             _steps >= StepsPerTurnMax / 2 ? (StepsPerTurnMax, SendSteps) : (_limits.EventsPerTurnMax, 0);
+        _searchStepsLeft = _limits.EventsPerTurnMax;
         var more = false;
         for (var visits = _behind.Count; visits > 0; visits--)
         {
@@ -61,7 +68,8 @@ public sealed partial class WatchHub
             return 1;
         }
         var sink = new History(this, watcher, _given);
-        if (!store.TryReadEvents(ref position, ref sink, eventsMax))
+        if (!TryReadOwnRevisions(watcher, store, ref position, ref sink, eventsMax)
+            && !store.TryReadEvents(ref position, ref sink, eventsMax))
         {
             Cut(watcher, WatchEnding.Compacted, store.CompactedRevision);
             return 1;
@@ -87,6 +95,40 @@ public sealed partial class WatchHub
             _upToDate.Add(watcher);
         }
         return Math.Max(1, sink.Seen);
+    }
+
+    /// <summary>Reads only the revisions that concern a watcher, and moves the position past the others.</summary>
+    /// <returns>False if nothing was read, because the watcher must examine all events.</returns>
+    private bool TryReadOwnRevisions(
+        Watcher watcher, OrderedStore store, ref EventPosition position, ref History sink, int eventsMax)
+    {
+        var stepsMax = (int)Math.Min(_searchStepsLeft, (_position.Number - position.Number) / EventsPerSearchStep);
+        if (position.Number < watcher.SearchAt.Number || stepsMax <= 0)
+        {
+            return false;
+        }
+        var isFound = store.TrySearch(_search, watcher.Range, watcher.Next, stepsMax);
+        _searchStepsLeft -= _search.Steps;
+        watcher.SearchAt = new EventPosition(position.Number + ((long)_search.Steps * EventsPerSearchStep));
+        if (!isFound)
+        {
+            return false;
+        }
+        foreach (var revision in _search.Revisions)
+        {
+            if (revision < sink.Next || revision > _given)
+            {
+                continue; // An earlier event had the same revision, or the watcher gets it as a new one.
+            }
+            Check.That(store.TryFindEvents(revision, out position));
+            Check.That(store.TryReadEvents(ref position, ref sink, eventsMax: 1));
+            if (sink.IsFull || sink.Seen >= eventsMax)
+            {
+                return true;
+            }
+        }
+        position = _position;
+        return true;
     }
 
     private void Stall(Watcher watcher)

@@ -10,7 +10,7 @@ public sealed record WatchLimits
     /// <summary>
     /// The most events that one turn examines for watchers that are up to date, and again for those that are behind.
     /// The limit leaves time for the other work of the apply actor. A revision is never split, so a turn can exceed the
-    /// limit by one revision.
+    /// limit by one revision. It can also visit so many versions, to skip the events that a watcher does not need.
     /// </summary>
     public int EventsPerTurnMax { get; init; } = 4_096;
 

@@ -99,6 +99,9 @@ public abstract class Watcher(WatchStream stream, WatchRange range, long startRe
     /// <summary>The position of <see cref="Next"/> in the history, if known.</summary>
     internal EventPosition? Position { get; set; }
 
+    /// <summary>The position from which the next <see cref="RevisionSearch"/> may run.</summary>
+    internal EventPosition SearchAt { get; set; }
+
     internal WatcherState State { get; set; }
 
     /// <summary>Whether the watcher has received events in this run, so that <see cref="Send"/> must follow.</summary>
