@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Puts bugs into a copy of the product's source and counts the seeds that the random worlds need to find each.
 
-  eng/source-bugs.py                   every bug except the rare ones, at most 500 seeds each
+  eng/source-bugs.py                   every bug except the rare ones, at most 2000 seeds each
   eng/source-bugs.py "early promise"   only the bugs whose names match this regular expression
   eng/source-bugs.py --worlds redis    only the bugs that this kind of world must find
-  eng/source-bugs.py --seeds 2000 --list
+  eng/source-bugs.py --seeds 5000 --list
 
 All bugs are compiled into one copy below artifacts/, and a number switches one of them on. The product itself stays as
 it is. If the source of a bug has changed, the script names the place: describe the bug again.
@@ -557,7 +557,7 @@ WORLDS = ("log", "registers", "zodb", "members", "catch-up", "whole-nodes", "tra
 SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0}
 
 # The seeds of a kind run in steps.
-STEPS_MAX = 20
+STEPS_MAX = 80
 SEEDS_PER_STEP_MIN = 4
 
 
@@ -854,7 +854,7 @@ def main():
     parser.add_argument("name", nargs="?", default="")
     parser.add_argument("--worlds", nargs="+", choices=sorted(set(WORLDS)), default=WORLDS, metavar="WORLD",
                         help="only the bugs of these worlds: %(choices)s")
-    parser.add_argument("--seeds", type=int, default=500, help="the most seeds for each bug")
+    parser.add_argument("--seeds", type=int, default=2000, help="the most seeds for each bug")
     parser.add_argument("--first", type=int, default=1, help="the first seed")
     parser.add_argument("--list", action="store_true", help="name the bugs and end")
     parser.add_argument("--no-build", action="store_true", help="use the copy that was built last")

@@ -21,7 +21,7 @@ public sealed class SourceBugTests
         var bugs = list.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var rare = bugs.Count(static bug => bug.Contains("(rare;", StringComparison.Ordinal));
         var page = Repository.Read("tests/Synod.Simulation.Tests/README.md");
-        Assert.Contains($"| 500 seeds | {bugs.Length - rare} bugs, ", page, StringComparison.Ordinal);
+        Assert.Contains($"| 2,000 seeds | {bugs.Length - rare} bugs, ", page, StringComparison.Ordinal);
         Assert.Contains($"| more, or never | {rare} bugs ", page, StringComparison.Ordinal);
     }
 }
