@@ -4,7 +4,12 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 
-/// <summary>Requests of 32 MiB, on members with the least memory that allows them.</summary>
+/// <summary>
+/// Requests of 32 MiB, on members with the least memory that allows them. They run alone, because the other clusters
+/// would delay such a request beyond its timeout.
+/// </summary>
+[CollectionDefinition(nameof(LargeRequestTests), DisableParallelization = true)]
+[Collection(nameof(LargeRequestTests))]
 [Trait("Category", "Long")]
 public sealed class LargeRequestTests(ITestOutputHelper output)
 {
