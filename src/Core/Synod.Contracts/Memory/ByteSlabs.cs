@@ -32,8 +32,9 @@ internal sealed class ByteSlabs
 
     /// <summary>
     /// How many empty slabs of the largest size are kept for reuse. Released ones are garbage until a full collection.
+    /// Without any, short-lived bytes that just exceed a full slab would allocate a slab each time.
     /// </summary>
-    public int SpareSlabsMax { get; set; }
+    public int SpareSlabsMax { get; set; } = 2;
 
     public long AllocatedBytes { get; private set; }
 

@@ -53,6 +53,31 @@ public class ByteSlabsTests
     }
 
     [Fact]
+    public void Bytes_that_come_and_go_reuse_their_slabs()
+    {
+        var slabs = new ByteSlabs();
+        var bytes = new byte[1024];
+        var stored = new SlabRef[2 * ByteSlabs.SlabBytesMax / bytes.Length];
+        AllocatedByWaves();
+
+        Assert.InRange(AllocatedByWaves(), 0, ByteSlabs.SlabBytesMax - 1);
+
+        long AllocatedByWaves()
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var wave = 0; wave < 10; wave++)
+            {
+                for (var i = 0; i < stored.Length; i++)
+                {
+                    stored[i] = slabs.Store(bytes);
+                }
+                Array.ForEach(stored, slabs.Free);
+            }
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
     public void Empty_bytes_take_no_memory()
     {
         var slabs = new ByteSlabs();
