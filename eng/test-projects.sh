@@ -70,7 +70,8 @@ build_projects() {
   paths=$(for name in "$@"; do echo "\"$(folder_of "$name")/$name.csproj\""; done | paste -sd, -)
   echo "{ \"solution\": { \"path\": \"../../../Synod.slnx\", \"projects\": [$paths] } }" >"$filter"
   echo "Building (Release) ..."
-  run_job stage build dotnet_tool build "$filter" -c Release -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true
+  run_job stage build dotnet_tool build "$filter" -c Release -v q \
+    "-p:RunAnalyzers=${RunAnalyzers:-false}" -p:SkipBrowserExplorer=true
 }
 
 # The command that starts a test project. It gets variables and then the program, as env does.
