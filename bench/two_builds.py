@@ -73,7 +73,7 @@ def etcd_load(arguments, requests, generator, cluster, first):
 
 def redis_benchmark(port, command, requests):
     row, = csv.DictReader(output_of(
-        "redis-benchmark", "-p", port, "-t", command, "-n", requests, "-c", registers.CLIENTS,
+        "redis-benchmark", "-p", port, "-t", *command.split(), "-n", requests, "-c", registers.CLIENTS,
         "-r", registers.KEYS, "-d", registers.VALUE_BYTES, "--csv").splitlines()[-2:])
     return row
 
@@ -109,6 +109,7 @@ REGISTER_SHAPES = {
     "redis-get": functools.partial(redis_load, "get", 15_000),
 }
 FURTHER_SHAPES = {
+    "redis-pipeline": functools.partial(redis_load, "set -P 16", 16_000),
     "zookeeper-write": functools.partial(store_load, "zookeeper", store_loads.tree_writes, 5_000),
     "zookeeper-read": functools.partial(store_load, "zookeeper", store_loads.tree_reads, 30_000),
     "zeo-commit": functools.partial(store_load, "zeo", store_loads.zodb_commits, 320),

@@ -5,6 +5,10 @@ using Synod.Server.Commands;
 using Synod.Server.Running;
 
 OpenFilesLimit.Raise();
+if (args is [ServeCommand.Name, ..])
+{
+    HeapBallast.Take();
+}
 if (OperatingSystem.IsWindows() && args is [ServeCommand.Name, ..] && WindowsServiceHelpers.IsWindowsService())
 {
     return WindowsService.Run(() => SynodCommandLine.RunAsync(args));

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Synod.Hosting.Http;
+using Synod.Hosting.Limits;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Services;
@@ -34,8 +35,8 @@ internal sealed class VariablesPage(INode node, ApiIdentity identity) : PlainPag
             json.WriteNumber("applied", status.AppliedUpTo.Number);
             json.WriteEndObject();
             json.WriteStartObject("memstats");
-            json.WriteNumber("HeapAlloc", GC.GetTotalMemory(forceFullCollection: false));
-            json.WriteNumber("HeapSys", memory.TotalCommittedBytes);
+            json.WriteNumber("HeapAlloc", HeapBallast.Without(GC.GetTotalMemory(forceFullCollection: false)));
+            json.WriteNumber("HeapSys", HeapBallast.Without(memory.TotalCommittedBytes));
             json.WriteNumber("NumGC", GC.CollectionCount(0));
             json.WriteEndObject();
             json.WriteEndObject();

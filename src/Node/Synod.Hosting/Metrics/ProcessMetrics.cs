@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Text;
+using Synod.Hosting.Limits;
 
 namespace Synod.Hosting.Metrics;
 
@@ -49,7 +50,7 @@ internal sealed class ProcessMetrics : IDisposable
             GC.GetTotalPauseDuration().TotalSeconds);
         PrometheusText.Single(
             text, "dotnet_gc_heap_bytes", "gauge", "Managed heap after the last collection.",
-            GC.GetGCMemoryInfo().HeapSizeBytes);
+            HeapBallast.Without(GC.GetGCMemoryInfo().HeapSizeBytes));
         PrometheusText.Single(
             text, "dotnet_thread_pool_queue_length", "gauge", "Work items that wait for a thread.",
             ThreadPool.PendingWorkItemCount);
