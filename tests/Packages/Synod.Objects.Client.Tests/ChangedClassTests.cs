@@ -121,6 +121,32 @@ public sealed class ChangedClassTests
         Assert.Equal(Status.Paid, ((Order<Status>)read).Value);
     }
 
+    [Fact]
+    public async Task A_struct_keeps_a_property_with_a_private_setter_or_none()
+    {
+        await WriteAsync<Order<Amount>>(static order => order.Value = new(100, 107));
+        await WriteAsync<Order<ClosedAmount>>(static order => order.Count++);
+
+        Assert.Equal(new(100, 107), await ReadAsync<ClosedAmount>());
+        Assert.Equal(new(100, 107), await ReadAsync<Amount>());
+    }
+
+    [Fact]
+    public async Task A_calculated_property_of_a_struct_overwrites_no_stored_value()
+    {
+        await WriteAsync<Order<CalculatedAmount>>(static order => order.Value = new(100));
+        await WriteAsync<Order<CalculatedAmount>>(static order => order.Value = new(200));
+        await WriteAsync<Order<Amount>>(static order => order.Value = new(100, 107));
+
+        await Assert.ThrowsAsync<ObjectStoreException>(
+            () => WriteAsync<Order<CalculatedAmount>>(static order => order.Count++));
+
+        var other = new TestDatabase();
+        await other.Open<Values<Amount>>().WriteAsync(static values => values.Map.SetAsync(1, new(100, 107)));
+        await Assert.ThrowsAsync<ObjectStoreException>(
+            () => other.Open<Values<CalculatedAmount>>().WriteAsync(static values => values.Map.SetAsync(2, new(1))));
+    }
+
     private Task WriteAsync<TRoot>(Action<TRoot> change)
         where TRoot : class, new() => _database.Open<TRoot>().WriteAsync(root =>
         {
@@ -129,6 +155,20 @@ public sealed class ChangedClassTests
         });
 
     private Task<T?> ReadAsync<T>() => _database.Open<Order<T>>().ReadAsync(static o => Task.FromResult(o.Value));
+
+    private readonly record struct Amount(decimal Net, decimal Gross);
+
+    private record struct ClosedAmount(decimal Net, decimal Gross)
+    {
+        public decimal Net { get; } = Net;
+
+        public decimal Gross { get; private set; } = Gross;
+    }
+
+    private readonly record struct CalculatedAmount(decimal Net)
+    {
+        public decimal Gross => Net * 1.19m;
+    }
 
     private class Order
     {

@@ -43,9 +43,9 @@ internal readonly record struct StoredValue<T>
             }
             var again = reader;
             var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
-            if (ReferenceList.Current.ChecksTypes)
+            if (ReferenceList.Current.Check is { } check)
             {
-                ObjectJson.CheckHolds(typeof(T), JsonNode.Parse(ref again));
+                ObjectJson.PartsOf(typeof(T), JsonNode.Parse(ref again)).ForEach(check);
             }
             return new(value);
         }

@@ -266,6 +266,7 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             if (tracked.Stored is not { } stored || IsChanged(stored, tracked, json, references.All))
             {
                 UnknownProperties.CheckKept(tracked.StoredReferences, references);
+                ObjectJson.CheckNotOverwritten(tracked);
                 changes.Add((tracked, json, references.All));
             }
         }
