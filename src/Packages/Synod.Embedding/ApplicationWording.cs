@@ -28,6 +28,11 @@ internal static class ApplicationWording
         ("--zone", nameof(SynodNodeOptions.Zone)),
         ("--initial-cluster", nameof(SynodNodeOptions.Members)),
         ("the peer addresses and the cluster token", nameof(SynodNodeOptions.Members)),
+        ("Check the path of the directory, the list of initial members, and the cluster token.",
+            $"It began alone, or with another {nameof(SynodNodeOptions.Name)} or other "
+            + $"{nameof(SynodNodeOptions.Members)}: start it with the settings that it had. To turn a lone instance "
+            + "into a cluster, take a backup, and start all members on empty directories with "
+            + $"{nameof(SynodNodeOptions.RestoreFrom)}. A cluster grows by SynodNode.Members.AddAsync."),
         ("--listen-peer-urls", "the URL"),
         ("--peer-cert-file here", $"{nameof(SynodNodeOptions.CertificatesDirectory)} here"),
         ("another --name", $"another {nameof(SynodNodeOptions.Name)}"),

@@ -102,6 +102,21 @@ public sealed class DeploymentRulesTests : IDisposable
         Assert.Contains($"{Data} has the data of the name node, not of n1", refusal.Message);
     }
 
+    [Fact]
+    public async Task Members_for_a_lone_instance_are_refused_with_the_way_to_a_cluster()
+    {
+        var options = new SynodNodeOptions { DataDirectory = Data };
+        await (await SynodNode.StartAsync(options)).DisposeAsync();
+        options.Members["node"] = $"http://127.0.0.1:{TestPorts.Take()}";
+        options.Members["second"] = $"http://127.0.0.1:{TestPorts.Take()}";
+
+        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => SynodNode.StartAsync(options));
+
+        Assert.Contains("began alone", refusal.Message);
+        Assert.Contains("RestoreFrom", refusal.Message);
+        Assert.DoesNotContain("token", refusal.Message);
+    }
+
     private static IHost Build(string environment, Action<SynodNodeOptions> configure, bool isStrict = true)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
