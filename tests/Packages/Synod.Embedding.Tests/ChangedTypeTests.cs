@@ -71,7 +71,7 @@ public sealed partial class ChangedTypeTests
         Refused<HashSet<int>>("[1,1]", "a set would drop");
         Refused<Dictionary<int, int>>("""{"01":1}""", "has the key 01");
         Refused<Dictionary<Status, int>>("""{"Pending":1}""", "cannot be read");
-        Refused<LostSetter>("""{"Count":3}""", "no public setter");
+        Refused<LostSetter>("""{"Count":3}""", "no setter");
         Refused<Random>("{}", "another value at each read");
         Refused<OtherDefault>("{}", "can mean null or 0");
         Refused<Priced>("""{"Item":"pen","Removed":1}""", "Removed");

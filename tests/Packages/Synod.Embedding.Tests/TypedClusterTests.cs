@@ -6,6 +6,7 @@ using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
+using static Synod.Embedding.Tests.Versions.BillingTests;
 
 namespace Synod.Embedding.Tests;
 
@@ -118,6 +119,22 @@ public sealed class TypedClusterTests : IAsyncLifetime
 
         await At<OldTheatre>(0).RunAsync(s => s.Tickets.Remove("a"));
         await UntilHealthAsync(1, HealthStatus.Degraded);
+    }
+
+    [Fact]
+    public async Task A_row_with_a_new_member_of_an_enum_leaves_the_old_instances_in_service()
+    {
+        await StartAsync<StagedBooks<Stage>>();
+        await UntilHealthAsync(0, HealthStatus.Healthy);
+        await DeployAsync<StagedBooks<MoreStages>>(1);
+        await At<StagedBooks<MoreStages>>(1).RunAsync(
+            s => (s.Bills["a"], s.Bills["b"]) = (new(MoreStages.Open), new(MoreStages.Disputed)));
+
+        await UntilHealthAsync(0, HealthStatus.Degraded, "bills[b]");
+
+        var old = At<StagedBooks<Stage>>(0);
+        Assert.Single(await old.ReadAsync(s => s.ByStage.Find(Stage.Open).ToList()));
+        await Assert.ThrowsAsync<StateFormatException>(() => old.ReadAsync(s => s.Bills["b"]));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class TypedRowTests
     private static Dictionary<string, Action<Shop>> Mistakes { get; } = new()
     {
         ["PrivateField._uses would not be stored"] = s => s.Of<PrivateField>()["a"] = new(),
-        ["PrivateSetter changes at $.Uses"] = s => s.Of<PrivateSetter>()["a"] = new PrivateSetter().Use(),
+        ["NoSetter changes at $.Uses"] = s => s.Of<NoSetter>()["a"] = new() { Uses = { 1 } },
         ["Item1 would not be stored"] = s => s.Of<(int, int)>()["a"] = (1, 2),
         ["A Stack is read in reverse"] = s => s.Of<Stack<int>>()["a"] = new([1, 2]),
         ["A SpecialItem would be read as a Item"] = s => s.Of<Item>()["a"] = new SpecialItem("pen", 5),

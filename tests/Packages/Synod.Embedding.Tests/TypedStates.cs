@@ -89,15 +89,9 @@ internal sealed class PrivateField
     public int Use() => ++_uses;
 }
 
-internal sealed class PrivateSetter
+internal sealed class NoSetter
 {
-    public int Uses { get; private set; }
-
-    public PrivateSetter Use()
-    {
-        Uses++;
-        return this;
-    }
+    public List<int> Uses { get; } = [];
 }
 
 [JsonSerializable(typeof(Do))]
@@ -110,7 +104,7 @@ internal sealed class PrivateSetter
 [JsonSerializable(typeof(Item))]
 [JsonSerializable(typeof(Anything))]
 [JsonSerializable(typeof(PrivateField))]
-[JsonSerializable(typeof(PrivateSetter))]
+[JsonSerializable(typeof(NoSetter))]
 [JsonSerializable(typeof((int, int)))]
 [JsonSerializable(typeof(Stack<int>))]
 [JsonSerializable(typeof(Dictionary<string, int>))]

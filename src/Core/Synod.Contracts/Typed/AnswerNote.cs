@@ -14,17 +14,25 @@ namespace Synod.Contracts.Typed;
 /// <param name="Versions">The versions above 0 of the formats in the answer.</param>
 internal sealed record AnswerNote(
     string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
-    List<(string Format, uint Version)> Versions)
+    List<(string Format, uint Version)> Versions) : IWriters
 {
     /// <summary>Further values of a command count as one, and further paths of an answer are left out.</summary>
     private const int ItemsMax = 32;
 
     private static readonly ConditionalWeakTable<Type, string> s_names = [];
 
+    /// <summary>Checksums of the paths that the answer does not store. The release 0.3.0 skips or lacks them.</summary>
+    public uint[]? CalculatedPaths { get; private set; }
+
+    public bool AreDescribed => CalculatedPaths is not null;
+
     public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
         s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
-        json.Shapes.ChecksumOf(command), ValuesIn(bytes),
-        [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], []);
+        json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes),
+        [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], [])
+    {
+        CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsStored select ChecksumOf(value.Path)],
+    };
 
     public static AnswerNote Read(ReadOnlyMemory<byte> bytes)
     {
@@ -42,6 +50,11 @@ internal sealed record AnswerNote(
         for (var count = reader.U8(); count > 0; count--)
         {
             note.Versions.Add((Encoding.UTF8.GetString(reader.Bytes().Span), reader.U32()));
+        }
+        note.CalculatedPaths = reader.IsAtEnd ? null : new uint[reader.U32()];
+        for (var i = 0; i < note.CalculatedPaths?.Length; i++)
+        {
+            note.CalculatedPaths[i] = reader.U32();
         }
         return note;
     }
@@ -65,10 +78,17 @@ internal sealed record AnswerNote(
             into.Bytes(Encoding.UTF8.GetBytes(format));
             into.U32(version);
         }
+        if (CalculatedPaths is { } calculated)
+        {
+            into.U32((uint)calculated.Length);
+            Array.ForEach(calculated, into.U32);
+        }
         return into.Span.ToArray();
     }
 
-    public bool HasInAnswer(string path) => AnswerPaths.Contains(ChecksumOf(path));
+    public bool HaveBoth(string unknown, string absent) => AnswerPaths.Contains(ChecksumOf(absent));
+
+    public bool Store(string path) => CalculatedPaths?.Contains(ChecksumOf(path)) == false;
 
     /// <summary>
     /// Whether a command is this one after a change of its class. The two agree in the properties that both have, and

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -8,139 +6,161 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>Handles the properties that a type has gained since a value was stored, or can no longer set.</summary>
+/// <summary>Handles the properties that a type has gained since a value was stored, or would write otherwise.</summary>
 internal static class ChangedProperties
 {
-    /// <summary>What reflection says of each property. It is slow, and all old rows of a table need it.</summary>
-    private static readonly ConditionalWeakTable<JsonPropertyInfo, Declaration> s_declarations = [];
+    /// <summary>They read a part without its property, which can have numbers in quotes.</summary>
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> s_lenient = [];
 
     /// <summary>Checks one part of a stored value, and adds the initial values of new properties to it.</summary>
     /// <returns>Whether the part was changed.</returns>
     /// <exception cref="JsonException">The type would read another value.</exception>
-    public static bool Adapt(JsonPlace place)
+    public static bool Adapt(JsonPlace place, IWriters? writers)
     {
-        if (place is not { Contract.Kind: JsonTypeInfoKind.Object, Node: JsonObject members } || !place.CanBeReadAlone)
+        if (place is { Contract.Kind: JsonTypeInfoKind.Enumerable, Node: JsonArray items, CanBeReadAlone: true })
+        {
+            CheckOrder(place, items, writers);
+        }
+        if (place is { Contract.KeyType: { } key, Node: JsonObject entries, CanBeReadAlone: true }
+            && key != typeof(string) && key != typeof(DateTime) && writers?.HavePlainKeys(place.Path) == true)
+        {
+            CheckKeys(place, entries);
+        }
+        if (place is not { Contract.Kind: JsonTypeInfoKind.Object, Node: JsonObject members, CanBeReadAlone: true })
         {
             return false;
         }
         var count = members.Count;
-        foreach (var property in place.Contract.Properties.Where(IsNullIfAbsent))
+        var isPresent = PropertyModel.AllOf(place.Contract).ToLookup(each => place.StoredNameOf(each.Property) != null);
+        foreach (var model in isPresent[false].Where(static each => each.IsNullIfAbsent))
         {
-            members.TryAdd(place.StoredNameOf(property) ?? property.Name, null);
+            members.Add(model.Property.Name, null);
         }
-        AddInitialValues(place, members);
-        CheckUnreadProperties(place, members);
+        foreach (var model in isPresent[false])
+        {
+            AddInitialValue(place, model, writers);
+        }
+        CheckStoredValues(place, isPresent[true], writers);
         return members.Count > count;
     }
 
-    /// <summary>Whether JSON omits a null of the property, although its absence reads as its initializer.</summary>
-    public static bool HidesNull(JsonPropertyInfo property) =>
-        property is { Get: not null, IsGetNullable: false, AssociatedParameter.IsMemberInitializer: true }
-        && !property.PropertyType.IsValueType && OmitsNull(DeclarationOf(property).Condition);
-
-    /// <summary>A nullable parameter needs no default.</summary>
-    public static bool IsNullIfAbsent(JsonPropertyInfo property) =>
-        property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: true };
-
-    /// <summary>Whether a writer with this type omits null or 0. An absent property then has that value.</summary>
-    public static bool MayBeOmitted(JsonPropertyInfo property) => property.IsGetNullable
-        ? OmitsNull(DeclarationOf(property).Condition)
-        : DeclarationOf(property).Condition is JsonIgnoreCondition.WhenWritingDefault
-            && property.PropertyType.IsValueType;
-
-    /// <summary>Null or 0.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A stored property keeps its struct.")]
-    public static object? ZeroOf(Type type) => type.IsValueType && Nullable.GetUnderlyingType(type) is null
-        ? RuntimeHelpers.GetUninitializedObject(type)
-        : null;
-
-    /// <summary>Generated code sets an absent <c>init</c> property to null or 0, in place of its initializer.</summary>
-    private static void AddInitialValues(JsonPlace place, JsonObject members)
+    private static void AddInitialValue(JsonPlace place, PropertyModel model, IWriters? writers)
     {
-        object? created = null;
-        foreach (var property in place.Contract.Properties)
+        var path = $"{place.Path}.{model.Property.Name}";
+        var absent = model.IsNullIfAbsent
+            ? new(Absence.Zero)
+            : AbsentValue.Of(model, () => AbsentValue.Initialized(place.Read(), place.Contract));
+        if (absent.Kind == Absence.Refused)
         {
-            if (property is not { Get: { } get, IsExtensionData: false } || place.StoredNameOf(property) is not null
-                || !(JsonPlace.IsRead(property, place.Contract) || DeclarationOf(property).HasField))
+            throw new JsonException($"{path} is absent, and {absent.Problem}.");
+        }
+        if (writers?.Omit(path) == true && (absent.Kind == Absence.Initial || writers.OmitOtherZero(path)))
+        {
+            throw new JsonException(
+                $"{path} is absent, which means null or 0 in a version that omits those, but its default differs.");
+        }
+        if (model.Role == PropertyRole.Calculated && writers?.Omit(path) == true
+            && !Equals(model.Property.Get!(place.Read()), AbsentValue.ZeroOf(model.Property.PropertyType)))
+        {
+            throw new JsonException($"{path} is stored as null or 0, but {ReasonOf(model.Role)}.");
+        }
+        if (absent.Json is { } json && model.IsInit)
+        {
+            place.Node[model.Property.Name] = JsonNode.Parse(json);
+        }
+    }
+
+    /// <summary>The type must write each stored value as it was. Otherwise the next change would destroy it.</summary>
+    private static void CheckStoredValues(JsonPlace place, IEnumerable<PropertyModel> present, IWriters? writers)
+    {
+        JsonNode? written = null;
+        foreach (var model in present)
+        {
+            var name = place.StoredNameOf(model.Property)!;
+            var mustSurvive = model.Role switch
             {
-                continue;
+                PropertyRole.Calculated => writers?.Store($"{place.Path}.{name}") == true,
+                PropertyRole.Stored or PropertyRole.SetOnly => writers?.AreDescribed == true,
+                _ => true,
+            };
+            if (writers is { AreAmbiguous: true } && model.Role != PropertyRole.Stored
+                && writers.HaveOtherEnumWithin($"{place.Path}.{name}"))
+            {
+                throw new JsonException($"{place.Path}.{name} has a stored enum, but {ReasonOf(model.Role)}.");
             }
-            var isInit = property.AssociatedParameter is { IsMemberInitializer: true };
-            var mayBeOmitted = MayBeOmitted(property);
-            if ((isInit && mayBeOmitted) || get(created ??= Create(place)) is not { } initial
-                || initial.Equals(ZeroOf(property.PropertyType)))
+            if (mustSurvive
+                && !JsonNode.DeepEquals(place.Node[name], (written ??= place.Rewrite()!)[model.Property.Name])
+                && !IsOnlySpelledOtherwise(place, model, place.Node[name]))
             {
-                continue;
-            }
-            var path = $"{place.Path}.{property.Name}";
-            if (mayBeOmitted)
-            {
-                throw new JsonException(
-                    $"{path} is absent, which can mean null or 0, but its default is {initial}. A property with "
-                    + "JsonIgnore must have no other default.");
-            }
-            if (!property.Options.TryGetTypeInfo(property.PropertyType, out var contract)
-                || (isInit && property.CustomConverter is not null))
-            {
-                throw new JsonException($"{path} is absent, and its converter needs a stored value.");
-            }
-            var json = JsonSerializer.SerializeToNode(initial, contract);
-            if (!JsonNode.DeepEquals(json, JsonSerializer.SerializeToNode(get(Create(place)), contract)))
-            {
-                throw new JsonException($"{path} is absent, and its initializer gives another value at each read.");
-            }
-            if (isInit)
-            {
-                members[property.Name] = json;
+                throw new JsonException($"{place.Path}.{name} has a stored value, but {ReasonOf(model.Role)}.");
             }
         }
     }
 
-    private static bool OmitsNull(JsonIgnoreCondition condition) =>
-        condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
-
-    /// <summary>An object as its constructor leaves it.</summary>
-    private static object Create(JsonPlace place)
+    /// <summary>An omitted 0, a second name of an enum, or an inner object with a new property is no loss.</summary>
+    private static bool IsOnlySpelledOtherwise(JsonPlace place, PropertyModel model, JsonNode? stored)
     {
-        var (read, properties) = (place.Read(), place.Contract.Properties);
-        if (place.Contract.ConstructorAttributeProvider is not ConstructorInfo constructor
-            || !properties.Any(static property => property.AssociatedParameter is { IsMemberInitializer: true }))
+        var property = model.Property;
+        if (model.Role != PropertyRole.Stored)
         {
-            return read; // A struct without a constructor has no initializers.
+            return false;
         }
-        var arguments = new object?[constructor.GetParameters().Length];
-        foreach (var property in properties)
+        // A converter defines the meaning of its JSON itself.
+        if (property.CustomConverter is not null
+            || !LenientOptionsOf(place).TryGetTypeInfo(property.PropertyType, out var contract))
         {
-            if (property.AssociatedParameter is { IsMemberInitializer: false } parameter)
-            {
-                arguments[parameter.Position] = property.Get?.Invoke(read);
-            }
+            return true;
         }
-        return constructor.Invoke(BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        return JsonNode.DeepEquals(
+            Rewrite(stored, contract), JsonSerializer.SerializeToNode(property.Get!(place.Read()), contract));
     }
 
-    /// <summary>Reading skips a property without a setter. One without a field is calculated, and may differ.</summary>
-    private static void CheckUnreadProperties(JsonPlace place, JsonObject members)
+    private static void CheckOrder(JsonPlace place, JsonArray items, IWriters? writers)
     {
-        JsonNode? read = null;
-        foreach (var property in place.Contract.Properties)
+        if (TypeShapes.OrderOf(place.Contract.Type) is not { } order || writers?.KeepOrder(place.Path) != true)
         {
-            if (property.Get is not null && !JsonPlace.IsRead(property, place.Contract)
-                && place.StoredNameOf(property) is { } name && DeclarationOf(property).HasField
-                && !JsonNode.DeepEquals(members[name], (read ??= place.Rewrite())![property.Name]))
-            {
-                throw new JsonException($"{place.Path}.{name} has no public setter for its stored value.");
-            }
+            return;
+        }
+        var options = LenientOptionsOf(place);
+        var item = options.GetTypeInfo(place.Contract.ElementType!);
+        JsonArray inOrder = new([.. items.Select(each => Rewrite(each, item))]);
+        var written = Rewrite(items, options.GetTypeInfo(place.Contract.Type));
+        if (written is JsonArray && !JsonNode.DeepEquals(inOrder, written))
+        {
+            throw new JsonException($"{place.Path} is stored as a list, which a {order} would change.");
         }
     }
 
-    private static Declaration DeclarationOf(JsonPropertyInfo property) => s_declarations.GetValue(property, Reflect);
+    /// <summary>An enum reads the key 0 as its first member, and would write the name of that.</summary>
+    private static void CheckKeys(JsonPlace place, JsonObject entries)
+    {
+        var written = Rewrite(entries, LenientOptionsOf(place).GetTypeInfo(place.Contract.Type))!.AsObject();
+        if (entries.FirstOrDefault(entry => !written.ContainsKey(entry.Key)).Key is { } lost)
+        {
+            throw new JsonException($"{place.Path} has the key {lost}, which this version would change.");
+        }
+    }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
-    private static Declaration Reflect(JsonPropertyInfo property) => new(
-        property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(field => StateJson.Stores(property, field)),
-        property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
-            is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition);
+    private static JsonNode? Rewrite(JsonNode? stored, JsonTypeInfo contract) =>
+        JsonSerializer.SerializeToNode(stored.Deserialize(contract), contract);
 
-    private sealed record Declaration(bool HasField, JsonIgnoreCondition Condition);
+    private static JsonSerializerOptions LenientOptionsOf(JsonPlace place) =>
+        s_lenient.GetValue(place.Contract.Options, static options =>
+        {
+            JsonSerializerOptions lenient = new(options)
+            {
+                NumberHandling =
+                    JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
+            };
+            lenient.MakeReadOnly(); // Otherwise they would create a contract at each call.
+            return lenient;
+        });
+
+    private static string ReasonOf(PropertyRole role) => role switch
+    {
+        PropertyRole.Calculated => "this version calculates the property. Give the calculated one another name",
+        PropertyRole.GetOnly => "no setter for it",
+        PropertyRole.Stored => "its accessors or the constructor would change it",
+        _ => "this version would not write it again",
+    };
 }

@@ -47,7 +47,10 @@ internal sealed class DeclaredIndex
     public RowTree EntriesIn(Rows rows)
     {
         var index = rows.TableOf(Format.Table).IndexOf(Definition.Name) ?? throw new StateFormatException(
-            $"The cluster has not built {Title} yet. The health check and the log have the reason.");
+            rows.Of(Format.Table).UpgradesMax > Format.Version
+                ? $"A newer version of the application has written {Format.Name}, and has dropped {Title}. "
+                    + RowFormat.NoWayBack
+                : $"The cluster has not built {Title} yet. The health check and the log have the reason.");
         return MisfitsIn(rows).FirstOrDefault() is { } misfit ? throw Refusal(misfit) : index.Entries;
     }
 
@@ -89,10 +92,32 @@ internal sealed class DeclaredIndex
 
     private bool Fits(string key, Row row, Rows rows)
     {
-        var value = RowCodec.ForReading(rows, _json).Read(new(Format.Table, key), row, Format).Value;
+        ReadValue read;
+        try
+        {
+            read = RowCodec.ForReading(rows, _json).Read(new(Format.Table, key), row, Format);
+        }
+        catch (StateFormatException) when (HasCertainEntry(row, rows))
+        {
+            return true; // Only a request that reads this row gets the exception.
+        }
+        // A conversion would keep the unknown property, so it would be repeated for ever.
+        if (read.Unknown?.Find(each => Definition.Columns.Any(c => each.Place.Path == $"$.{c.Names[^1]}")) is { } id)
+        {
+            throw new StateFormatException(
+                $"{Format.Name}[{key}] has {id.Place.Path}.{id.Members.First().Key}, which the id in {Title} lacks. "
+                + "Add an upgrade that removes it.");
+        }
         return Definition.ValuesOf(row)
-            == Definition.ValuesOf(new(_json.Stored.WriteWithNulls(value, Format.Type), Format.Version));
+            == Definition.ValuesOf(new(_json.Stored.WriteWithNulls(read.Value, Format.Type), Format.Version));
     }
+
+    /// <summary>Whether a row has the indexed properties in their present types, whatever its other ones are.</summary>
+    private bool HasCertainEntry(Row row, Rows rows) =>
+        row.Upgrades <= Format.Version && OnlyRenamesFollow((int)row.Upgrades) && Definition.HasAllValuesIn(row)
+        && row.Stamp >= TableShape.StampedIn(rows, Format.Name).Min(static each => (ulong?)each.Stamp)
+        && !TableShape.StoredIn(rows, Format.Name).Any(shape =>
+            OnlyRenamesFollow(shape.Upgrades.Length) && Array.Exists(Properties, each => each.HasOtherTypeIn(shape)));
 
     private bool HasOtherShapes(Rows rows)
     {

@@ -57,6 +57,9 @@ internal sealed record IndexDefinition(string Table, IndexKind Kind, IndexColumn
         return values;
     }
 
+    public bool HasAllValuesIn(Row row) =>
+        Array.TrueForAll(Columns, column => ValueOf(row.Json, column.NameIn(row.Upgrades), column.IsTime) is not null);
+
     private static string? ValueOf(byte[] json, string name, bool isTime)
     {
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });

@@ -10,7 +10,9 @@ internal sealed class IndexedProperty
 {
     private readonly StateJson _json;
     private readonly JsonPropertyInfo _property;
-    private readonly ValueShape? _shape;
+
+    /// <summary>That of the property, and then that of the value in a typed id.</summary>
+    private readonly ValueShape[] _shapes;
     private readonly string _title;
 
     /// <summary>False if an initializer could calculate the value of an absent property from other ones.</summary>
@@ -26,16 +28,18 @@ internal sealed class IndexedProperty
             ?? throw new StateFormatException($"An index of {format.Name} names {_title}, which is not stored.");
         Type = Nullable.GetUnderlyingType(_property.PropertyType) ?? _property.PropertyType;
         var isTime = Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
-        if (!JsonPlace.IsRead(_property, contract) || _property.CustomConverter is not null
+        var model = PropertyModel.Of(_property, contract);
+        if (model.Role != PropertyRole.Stored || _property.CustomConverter is not null
             || (isTime && (IsConverted(Type) || IsConverted(_property.PropertyType)))
-            || json.ContractOf(Type).Kind != JsonTypeInfoKind.None
-            || (_property.NumberHandling ?? contract.NumberHandling)?.HasFlag(JsonNumberHandling.WriteAsString) == true)
+            || !IsSingleValue(json.ContractOf(Type))
+            || model.OwnNumbers?.HasFlag(JsonNumberHandling.WriteAsString) == true)
         {
             throw new StateFormatException(
-                $"{_title} cannot be indexed. An index needs a single value, such as a text, a number or a time. Its "
-                + "property must not be calculated, or have a converter or a format of its own.");
+                $"{_title} cannot be indexed. An index needs a single value, such as a text, a number, a time, or an "
+                + "id with one property in plain JSON. Its property must not be calculated, or have a converter or a "
+                + "format of its own.");
         }
-        _shape = TableShape.Of(format, json).Find($"$.{_property.Name}");
+        _shapes = ShapesAt($"$.{_property.Name}", TableShape.Of(format, json));
         (var absent, _hasFixedDefault) = DefaultIn(contract);
         Column = new(
             NamesOf(format), isTime,
@@ -51,13 +55,14 @@ internal sealed class IndexedProperty
     /// <summary>Whether a version with this shape can store a value that the own type reads as another one.</summary>
     public bool MayDifferIn(TableShape other)
     {
-        var path = $"$.{Column.NameIn((uint)other.Upgrades.Length)}";
-        return other.Find(path) is { } stored
-            ? stored.Type.TrimEnd('?') != _shape?.Type.TrimEnd('?')
-                || (stored.Type.StartsWith(ValueShape.TextEnum, StringComparison.Ordinal)
-                    && !stored.Members.SequenceEqual(_shape.Members))
+        var path = PathIn(other);
+        return other.Find(path) is not null
+            ? HasOtherTypeIn(other)
             : !_hasFixedDefault || other.Values.Any(each => each.Path.Equals(path, StringComparison.OrdinalIgnoreCase));
     }
+
+    public bool HasOtherTypeIn(TableShape other) => ShapesAt(PathIn(other), other) is [_, ..] stored
+        && (stored.Length != _shapes.Length || !stored.Zip(_shapes).All(static pair => Agree(pair.First, pair.Second)));
 
     /// <summary>The <see cref="IndexValue"/> that a query asks for.</summary>
     /// <exception cref="ArgumentException">The value has another type, or its JSON has another order.</exception>
@@ -75,14 +80,40 @@ internal sealed class IndexedProperty
         {
             throw new ArgumentException($"{_title} is a {Type.Name}, not a {value.GetType().Name}.", nameof(value));
         }
+        if (isBound && _shapes.Length > 1)
+        {
+            throw new ArgumentException($"{_title} is a typed id, so it has no ranges. Use Find.", nameof(value));
+        }
         var text = IndexValue.Of(_json.Write(value, Type), Column.IsTime);
         return isBound && text[0] == IndexValue.TextKind && (Type.IsEnum || IsNumber(Type) || value is TimeSpan)
             ? throw new ArgumentException($"{_title} is stored as text, so it has no ranges.", nameof(value))
             : text;
     }
 
-    private static bool IsNumber(Type type) =>
+    public static bool IsNumber(Type type) =>
         !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
+
+    /// <summary>The replicas index a typed id by its JSON, so equal ids must always have the same bytes.</summary>
+    private static bool IsSingleValue(JsonTypeInfo contract) => contract.Kind == JsonTypeInfoKind.None
+        || (TypedId.InnerOf(contract) is not null && contract.Options is { WriteIndented: false, Encoder: null }
+            && contract.Options.ReferenceHandler != ReferenceHandler.Preserve);
+
+    /// <summary>The shapes at and below a path, with paths that begin there.</summary>
+    private static ValueShape[] ShapesAt(string path, TableShape table) =>
+    [
+        .. from value in table.Values
+           where value.Path == path || value.Path.StartsWith(path + ".", StringComparison.Ordinal)
+           select value with { Path = value.Path[path.Length..] },
+    ];
+
+    /// <summary>A new member of an enum changes the text of no other one.</summary>
+    private static bool Agree(ValueShape stored, ValueShape own) =>
+        stored.Path == own.Path && stored.Type.TrimEnd('?') == own.Type.TrimEnd('?')
+        && (own.Path.Length == 0 || (stored.IsOmitted == own.IsOmitted && stored.Detail == own.Detail))
+        && (!stored.Type.StartsWith(ValueShape.TextEnum, StringComparison.Ordinal)
+            || !stored.Members!.Except(own.Members!).Any() || !own.Members!.Except(stored.Members!).Any());
+
+    private string PathIn(TableShape other) => $"$.{Column.NameIn((uint)other.Upgrades.Length)}";
 
     private string[] NamesOf(RowFormat format)
     {
@@ -102,8 +133,8 @@ internal sealed class IndexedProperty
     /// <summary>What the type reads if a row lacks the property.</summary>
     private (object? Value, bool IsFixed) DefaultIn(JsonTypeInfo contract)
     {
-        var zero = ChangedProperties.ZeroOf(_property.PropertyType);
-        if (ChangedProperties.MayBeOmitted(_property))
+        var zero = AbsentValue.ZeroOf(_property.PropertyType);
+        if (PropertyModel.Of(_property, contract).MayBeOmitted)
         {
             return (zero, true);
         }

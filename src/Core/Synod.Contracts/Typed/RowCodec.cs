@@ -26,7 +26,8 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
     /// <exception cref="StateFormatException">The row cannot be read without loss.</exception>
     public ReadValue Read(RowKey key, Row row, RowFormat format)
     {
-        var read = json.Stored.Read(Known(key, row, format), format.Type, format.Upgrades, key, Remedy, In(format));
+        var read = json.Stored.Read(
+            Known(key, row, format), format.Type, format.Upgrades, key, Remedy, WritersOf(row, format));
         foreach (var each in read.Enums)
         {
             Enums.Check(key, each);
@@ -40,7 +41,7 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
 
     /// <inheritdoc cref="StoredJson.UnknownIn"/>
     public List<UnknownMembers> UnknownIn(RowKey key, Row row, RowFormat format) =>
-        json.Stored.UnknownIn(Known(key, row, format), format.Type, format.Upgrades, In(format));
+        json.Stored.UnknownIn(Known(key, row, format), format.Type, format.Upgrades, WritersOf(row, format));
 
     /// <param name="key">The key.</param>
     /// <param name="format">The own format.</param>
@@ -70,9 +71,7 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
 
     private static Row Known(RowKey key, Row row, RowFormat format) =>
         row.Upgrades <= format.Version ? row : throw new StateFormatException(
-            $"A newer version of the application has written {key}. This instance needs its upgrades.");
+            $"A newer version of the application has written {key}. {RowFormat.NoWayBack}");
 
-    /// <summary>Two properties are distinct if a version has written the table with both.</summary>
-    private Func<string, string, bool> In(RowFormat format) => (one, other) =>
-        TableShape.StoredIn(rows, format.Name).Any(shape => shape.Find(one) != null && shape.Find(other) != null);
+    private RowWriters WritersOf(Row row, RowFormat format) => new(TableHistory.Of(rows, format, json), row);
 }

@@ -18,7 +18,13 @@ internal interface IDeclaration
 /// <param name="Upgrades">Their number is the version of the format.</param>
 internal sealed record RowFormat(string Table, string? Part, Type Type, Func<JsonNode, JsonNode>[] Upgrades)
 {
+    public const string NoWayBack = "This instance needs its upgrades, so a rollback is no longer possible. Deploy "
+        + "that version again, or restore a backup from before it.";
+
     public string Name => Part is null ? Table : $"{Table}/{Part}";
+
+    /// <summary>Null if the keys are plain texts. It throws for a type that is no id, which stops the start.</summary>
+    public Func<TypedId>? Id { get; init; }
 
     public uint Version => (uint)Upgrades.Length;
 

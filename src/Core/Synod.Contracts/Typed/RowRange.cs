@@ -37,6 +37,38 @@ public sealed class RowRange<T> : IReadOnlyCollection<KeyValuePair<string, T>>
     /// <summary>The same rows, from the last to the first.</summary>
     public RowRange<T> Descending() => new(_work, Format, Span, Index, isDescending: true);
 
+    /// <summary>
+    /// Some rows, and a cursor for those after them. The cursor works in later reads and on other instances, also if
+    /// rows have equal values in an index, or if the last row of the page was removed.
+    /// </summary>
+    /// <param name="size">The most rows of the page.</param>
+    /// <param name="cursor">The <see cref="RangePage{T}.Next"/> of the page before; null or empty at first.</param>
+    /// <exception cref="ArgumentException">The cursor is damaged, or belongs to another order.</exception>
+    public RangePage<T> Page(int size, string? cursor = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(size);
+        // The first names stay after a rename, so a cursor works on both versions.
+        var columns = Index?.Definition.Columns.Select(static column => column.Names[0]) ?? [];
+        var cursors = new PageCursors($"{Span.Table}({string.Join(',', columns)}){_isDescending}");
+        var rest = string.IsNullOrEmpty(cursor) ? Span : Span.Beyond(cursors.EntryOf(cursor), _isDescending);
+        List<KeyValuePair<string, T>> rows = [];
+        var last = "";
+        foreach (var (entry, row) in _work.Scan(rest, Index).Between(rest.From, rest.To, _isDescending))
+        {
+            if (rows.Count == size)
+            {
+                return new(rows, cursors.After(last));
+            }
+            var key = Index?.Definition.KeyOf(entry) ?? entry;
+            if (_work.TryGet<T>(new(Span.Table, key), row, Format, out var value))
+            {
+                rows.Add(new(key, value));
+            }
+            last = entry;
+        }
+        return new(rows, null);
+    }
+
     /// <inheritdoc/>
     public IEnumerator<KeyValuePair<string, T>> GetEnumerator()
     {

@@ -24,6 +24,16 @@ internal readonly record struct RowSpan(string Table, string? Index = null, stri
     public bool Contains(string key) =>
         string.CompareOrdinal(key, From) >= 0 && (To is null || string.CompareOrdinal(key, To) < 0);
 
+    /// <summary>The part that an enumeration reaches after a key. A key outside the span does not widen it.</summary>
+    public RowSpan Beyond(string key, bool isDescending)
+    {
+        if (isDescending)
+        {
+            return To is null || string.CompareOrdinal(key, To) < 0 ? this with { To = key } : this;
+        }
+        return string.CompareOrdinal(key, From) >= 0 ? this with { From = key + '\0' } : this;
+    }
+
     /// <summary>The texts are UTF-16, because a bound can end with half a surrogate pair.</summary>
     public void Write(ByteWriter into)
     {

@@ -38,6 +38,8 @@ internal sealed class RowStore
     /// <summary>Whether the log since the start has had a transaction that the release 0.2.0 cannot apply.</summary>
     public bool HasSeenIndexFormat { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    public PreparedIndexes Prepared { get; } = new();
+
     public ulong Sum =>
         _rowsSum + SplitMix64.Mix(Rows.Revision + SplitMix64.Mix(_priority.Writer + _priority.Conflicts));
 
@@ -78,7 +80,7 @@ internal sealed class RowStore
         foreach (var (key, row) in next.Writes)
         {
             changes.Add(new(key, rows.Find(key), row is null ? null : row with { Stamp = rows.Revision }));
-            rows = rows.With(key, changes[^1].New);
+            rows = rows.With(key, changes[^1].New, Prepared);
         }
         if (rows.HasIndexes && changes.Exists(change => rows.ViolationBy(change.Key) is not null))
         {

@@ -106,10 +106,10 @@ internal sealed record Rows(ImmutableSortedDictionary<string, StoredTable> Table
     public RangeSummary? SummaryOf(RowSpan span) => Of(span)?.SummaryOf(span.From, span.To);
 
     /// <summary>Sets a row, or removes it if it is null. The indexes follow, whatever the writer knows.</summary>
-    public Rows With(RowKey key, Row? row)
+    public Rows With(RowKey key, Row? row, PreparedIndexes? prepared = null)
     {
         var rows = With(key.Table, TableOf(key.Table).With(key.Key, row));
-        return key.Table == RowKey.Indexes ? rows.WithIndex(Find(key), false).WithIndex(row, true) : rows;
+        return key.Table == RowKey.Indexes ? rows.WithIndex(Find(key), false).WithIndex(row, true, prepared) : rows;
     }
 
     public Rows With(string name, StoredTable table) => new(
@@ -117,9 +117,9 @@ internal sealed record Rows(ImmutableSortedDictionary<string, StoredTable> Table
         new RowKey(name, "").IsOfApplication ? Bytes + table.Bytes - TableOf(name).Bytes : Bytes);
 
     /// <summary>Builds or drops the index that a row of <see cref="RowKey.Indexes"/> defines.</summary>
-    public Rows WithIndex(Row? definition, bool exists) => definition is not null
+    public Rows WithIndex(Row? definition, bool exists, PreparedIndexes? prepared = null) => definition is not null
         && ShapeJson.Read<IndexDefinition>(definition) is var index
-            ? With(index.Table, TableOf(index.Table).WithIndex(index, exists))
+            ? With(index.Table, TableOf(index.Table).WithIndex(index, exists, prepared))
             : this;
 
     /// <summary>The unique index that a written row or a new index violates; null if there is none.</summary>

@@ -10,7 +10,9 @@ namespace Synod.Contracts.Typed;
 /// <param name="Tables">Its tables, cells and upgraded answers.</param>
 /// <param name="Indexes">The names of its indexes. An index exists while a member names it.</param>
 /// <param name="BytesMax">Its limit for <see cref="Rows.Bytes"/>.</param>
-internal sealed record InstanceShape(TableShape[] Tables, string[] Indexes, long BytesMax)
+/// <param name="Definitions">Its indexes, for <see cref="PreparedIndexes"/>. The release 0.3.0 gives none.</param>
+internal sealed record InstanceShape(
+    TableShape[] Tables, string[] Indexes, long BytesMax, IndexDefinition[]? Definitions = null)
 {
     public static IEnumerable<(string Member, InstanceShape Shape)> AllIn(Rows rows) => rows.Of(RowKey.Instances)
         .Between(null, null).Select(static entry => (entry.Key, ShapeJson.Read<InstanceShape>(entry.Row)));

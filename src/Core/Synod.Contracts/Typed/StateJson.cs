@@ -18,6 +18,7 @@ internal sealed partial class StateJson
 
     private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_known = [];
 
+    private readonly ConditionalWeakTable<Type, TypedId> _ids = [];
     private readonly string _context;
     private readonly JsonSerializerOptions _options;
 
@@ -26,7 +27,8 @@ internal sealed partial class StateJson
         _context = context.GetType().Name;
         _options = new JsonSerializerOptions(context.Options)
         {
-            TypeInfoResolver = JsonTypeInfoResolver.Combine(context, Basics.Default).WithAddedModifier(Guard),
+            TypeInfoResolver = JsonTypeInfoResolver.Combine(context, Basics.Default).WithAddedModifier(Guard)
+                .WithAddedModifier(PropertyModel.OpenPrivateSetters),
             // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,
@@ -58,6 +60,9 @@ internal sealed partial class StateJson
     public JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
         ? contract
         : throw new StateFormatException($"Add [JsonSerializable(typeof({SourceNameOf(type)}))] to {_context}.");
+
+    /// <exception cref="StateFormatException">The type is no id.</exception>
+    public TypedId IdOf(Type type) => _ids.GetOrAdd(type, static (each, self) => new(self.ContractOf(each)), this);
 
     public byte[] Write(object? value, Type type)
     {
@@ -92,21 +97,12 @@ internal sealed partial class StateJson
             return json;
         }
         var (written, read) = (JsonNode.Parse(json), JsonNode.Parse(again));
-        return JsonNode.DeepEquals(written, read) ? json : throw new StateFormatException(
-            $"{type.Name} changes at {FirstDifference(written, read)} when it is written as JSON and read. Give that "
-            + "property a public setter or a constructor parameter. If JsonIgnore omits it, remove its initializer. "
-            + "A Stack is read in reverse; use a List.");
+        return JsonNode.DeepEquals(written, read) ? json : throw RoundTrip.Refusal(ContractOf(type), written, read);
     }
 
     private static string SourceNameOf(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(SourceNameOf))}>"
         : type.Name;
-
-    private static string FirstDifference(JsonNode? written, JsonNode? read) =>
-        written is JsonObject before && read is JsonObject after
-        && before.FirstOrDefault(p => !JsonNode.DeepEquals(p.Value, after[p.Key])) is { Value: { } value } property
-            ? FirstDifference(value, after[property.Key])
-            : written?.GetPath() ?? "$";
 
     private static void Guard(JsonTypeInfo contract)
     {

@@ -40,11 +40,23 @@ public sealed class StateShape
 
     /// <summary>
     /// What one of the two versions could write, and the other could not read. Each line names table and property. It
-    /// is empty if they can run side by side. The functions of <see cref="RowUpgrade.TwoWay"/> are trusted.
+    /// is empty if they can run side by side. It sees declarations, but not the code in accessors, constructors,
+    /// converters and <see cref="RowUpgrade.TwoWay"/>.
     /// </summary>
     public IReadOnlyList<string> ConflictsWith(StateShape other)
     {
         ArgumentNullException.ThrowIfNull(other);
+        var doubts =
+            from own in _tables
+            join same in other._tables on own.Name equals same.Name
+            from doubt in own.DoubtsAbout(same).Union(same.DoubtsAbout(own))
+            select doubt;
+        return [.. CertainConflictsWith(other), .. doubts];
+    }
+
+    /// <summary>The health check reports only these, because an unchanged application can have doubts.</summary>
+    internal IReadOnlyList<string> CertainConflictsWith(StateShape other)
+    {
         return
         [
             .. _tables.Join(other._tables, NameOf, NameOf, static (one, same) => one.ConflictsWith(same))

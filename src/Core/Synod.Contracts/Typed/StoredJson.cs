@@ -19,7 +19,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
     private readonly ConditionalWeakTable<Type, StrongBox<bool>> _hasEnums = [];
 
     /// <summary>
-    /// They also write the nulls for which <see cref="ChangedProperties.HidesNull"/> is true. They read other
+    /// They also write the nulls for which <see cref="PropertyModel.HidesNull"/> is true. They read other
     /// properties without an exception, which would cost more than the comparison that follows.
     /// </summary>
     private readonly JsonSerializerOptions _withNulls = new(options)
@@ -34,18 +34,18 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
     /// <param name="upgrades">All upgrades of its table.</param>
     /// <param name="what">Names the row in an error.</param>
     /// <param name="remedy">Ends that error.</param>
-    /// <param name="areDistinct">See <see cref="UnknownMembers.RenameProblem"/>.</param>
+    /// <param name="writers">The versions that can have written the row; null for the own one.</param>
     /// <exception cref="StateFormatException">The type would read another value than the stored one.</exception>
     public ReadValue Read(
         Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, object what, string remedy,
-        Func<string, string, bool>? areDistinct = null)
+        IWriters? writers = null)
     {
         var isPresent = row.Upgrades == upgrades.Length;
         if (isPresent && JsonPlace.IsExact(type))
         {
             return new(plain.Read(row.Json, type, what, remedy), []);
         }
-        if (isPresent && TryReadUnchanged(row.Json, type, out var unchanged))
+        if (isPresent && writers?.AreAmbiguous != true && TryReadQuickly(row.Json, type, writers, out var unchanged))
         {
             return new(unchanged, EnumsOf(row.Json, type, row.Upgrades));
         }
@@ -61,10 +61,10 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
                 if (UnknownMembers.TakeFrom(place) is { } taken)
                 {
                     (unknown ??= []).Add(
-                        taken.RenameProblem(areDistinct) is { } problem ? throw new JsonException(problem) : taken);
+                        taken.RenameProblem(writers) is { } problem ? throw new JsonException(problem) : taken);
                 }
                 NarrowedTypes.Check(place);
-                isChanged |= ChangedProperties.Adapt(place);
+                isChanged |= ChangedProperties.Adapt(place, writers);
             }
             json = isChanged || unknown is not null ? BytesOf(upgraded.Node) : row.Json;
         }
@@ -77,9 +77,10 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
 
     /// <summary>What the type lacks of a row that is replaced without a read. The rest need not be readable.</summary>
     public List<UnknownMembers> UnknownIn(
-        Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, Func<string, string, bool> areDistinct)
+        Row row, Type type, Func<JsonNode, JsonNode>[] upgrades, IWriters writers)
     {
-        if (JsonPlace.IsExact(type) || (row.Upgrades == upgrades.Length && TryReadUnchanged(row.Json, type, out _)))
+        if (JsonPlace.IsExact(type)
+            || (row.Upgrades == upgrades.Length && TryReadQuickly(row.Json, type, writers, out _)))
         {
             return [];
         }
@@ -87,7 +88,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
         return
         [
             .. JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type)).Select(UnknownMembers.TakeFrom)
-                .OfType<UnknownMembers>().Where(taken => taken.RenameProblem(areDistinct) is null),
+                .OfType<UnknownMembers>().Where(taken => taken.RenameProblem(writers) is null),
         ];
     }
 
@@ -118,19 +119,21 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
 
     private static void ShowNulls(JsonTypeInfo contract)
     {
-        foreach (var property in contract.Properties.Where(ChangedProperties.HidesNull))
+        foreach (var model in PropertyModel.AllOf(contract).Where(static each => each.HidesNull))
         {
-            property.ShouldSerialize = static (_, _) => true;
+            model.Property.ShouldSerialize = static (_, _) => true;
         }
     }
 
     /// <summary>A value that gives the stored JSON again has lost nothing. This saves the slow comparison.</summary>
-    private bool TryReadUnchanged(byte[] json, Type type, out object? value)
+    private bool TryReadQuickly(byte[] json, Type type, IWriters? writers, out object? value)
     {
         try
         {
             value = JsonSerializer.Deserialize(json, _withNulls.GetTypeInfo(type));
-            return WriteWithNulls(value, type).AsSpan().SequenceEqual(json);
+            var written = WriteWithNulls(value, type);
+            return written.AsSpan().SequenceEqual(json) || (written.Length > json.Length
+                && new GrownValue(_withNulls, writers).TryComplete(value, type, json, written));
         }
 #pragma warning disable CA1031 // An accessor can fail at an absent property. The comparison adds it, or throws.
         catch (Exception)

@@ -39,10 +39,15 @@ internal sealed record StoredTable(RowTree Rows, long RowsBytes, StoredIndex[] I
     public StoredTable Emptied() =>
         new(RowTree.Empty, 0, Array.ConvertAll(Indexes, static each => StoredIndex.Of(each.Definition, RowTree.Empty)));
 
-    public StoredTable WithIndex(IndexDefinition definition, bool exists)
+    public StoredTable WithIndex(IndexDefinition definition, bool exists, PreparedIndexes? prepared = null)
     {
         var others = Indexes.Where(index => index.Definition.Name != definition.Name);
-        return this with { Indexes = [.. exists ? others.Append(StoredIndex.Of(definition, Rows)) : others] };
+        return this with
+        {
+            Indexes = exists
+                ? [.. others, prepared?.Build(definition, Rows) ?? StoredIndex.Of(definition, Rows)]
+                : [.. others],
+        };
     }
 
     public UniqueIndexException? ViolationBy(string key) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
@@ -9,18 +10,31 @@ namespace Synod.Contracts.Typed;
 internal sealed record UpgradeShape(bool IsTwoWay = false, string? From = null, string? To = null);
 
 /// <summary>A <see cref="RowFormat"/> as data, which other versions of the application can read.</summary>
-internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueShape[] Values)
+/// <remarks>The key is a <see cref="TypedId.Kind"/>, or null for plain texts.</remarks>
+internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueShape[] Values, string? Key = null)
 {
-    public static TableShape Of(RowFormat format, StateJson json) =>
-        new(format.Name, Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf), json.Shapes.Of(format.Type));
+    /// <summary>False for a shape of the release 0.3.0.</summary>
+    [JsonIgnore]
+    public bool HasRoles => Values is [{ Role: not PropertyRole.Unknown }, ..];
+
+    private string KeyKind => Key ?? nameof(String);
+
+    public static TableShape Of(RowFormat format, StateJson json) => new(
+        format.Name, Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf), json.Shapes.Of(format.Type),
+        format.Id?.Invoke().Kind);
 
     public static RowKey KeyOf(RowFormat format, StateJson json) => new(RowKey.Shapes, string.Create(
         CultureInfo.InvariantCulture, $"{format.Name}/{format.Version}/{json.Shapes.ChecksumOf(format.Type):x8}"));
 
     /// <summary>The shapes in which rows of a table were written. The release 0.2.0 has stored none.</summary>
     public static IEnumerable<TableShape> StoredIn(Rows rows, string name) =>
+        StampedIn(rows, name).Select(static each => each.Shape);
+
+    /// <summary>The same, each with the revision that has stored it.</summary>
+    public static IEnumerable<(TableShape Shape, ulong Stamp)> StampedIn(Rows rows, string name) =>
         rows.Of(RowKey.Shapes).Between(name + "/", RowSpan.After(name + "/"))
-            .Select(static entry => ShapeJson.Read<TableShape>(entry.Row)).Where(shape => shape.Name == name);
+            .Select(static entry => (Shape: ShapeJson.Read<TableShape>(entry.Row), entry.Row.Stamp))
+            .Where(each => each.Shape.Name == name);
 
     public ValueShape? Find(string path) => Array.Find(Values, value => value.Path == path);
 
@@ -32,37 +46,58 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
         var conflicts = Array.Exists(added, static upgrade => !upgrade.IsTwoWay)
             ? ["the older version cannot read the rows after an upgrade without a way back; use RowUpgrade.TwoWay"]
             : Array.Exists(added, static upgrade => upgrade.From is null) ? []
-            : added.Aggregate(older, static (shape, rename) => shape.With(rename)).Compare(newer);
+            : older.WithNamesOf(newer.Upgrades).Compare(newer);
+        if (older.Upgrades.Zip(newer.Upgrades).Any(static pair =>
+            pair is ({ From: not null }, { From: not null }) && pair.First != pair.Second))
+        {
+            conflicts = conflicts.Append("the versions have different renames; add upgrades only at the end");
+        }
+        if (KeyKind != other.KeyKind)
+        {
+            conflicts = conflicts.Append($"the key is {KeyKind} in one version, and {other.KeyKind} in the other");
+        }
         return conflicts.Select(conflict => $"{Name}: {conflict}");
     }
 
-    /// <summary>A number may have gained second names.</summary>
-    private static bool HaveSameMembers(string[] one, string[] other) => one.Length == other.Length
-        && one.Select(PartsOf).Zip(other.Select(PartsOf))
-            .All(static pair => pair.First.All(pair.Second.Contains) || pair.Second.All(pair.First.Contains));
+    /// <summary>What the other shape does not show, so that a conflict can be neither found nor excluded.</summary>
+    public IEnumerable<string> DoubtsAbout(TableShape other)
+    {
+        if (other.Values.Length >= TypeShapes.PathsMax)
+        {
+            yield return $"{Name}: its type has too many paths for a comparison; test it with TestState.StartBeside";
+        }
+        var renamed = other.WithNamesOf(Upgrades);
+        if (HasRoles && !other.HasRoles
+            && Array.Find(Values, own => !own.IsStored && renamed.Find(own.Path) is { IsStored: false }) is { } value)
+        {
+            yield return $"{Name}: a shape of Synod 0.3.0 does not say whether {value.Path} is stored; "
+                + "save the shape of that version again with this release of Synod";
+        }
+    }
 
-    private static string[] PartsOf(string member) => member.Split('=', EnumMembers.Separator);
+    /// <summary>This shape with the paths that it has in a version with more or fewer renames.</summary>
+    public TableShape WithNamesOf(UpgradeShape[] upgrades) => Upgrades.Skip(upgrades.Length).Reverse()
+        .Select(static undone => undone with { From = undone.To, To = undone.From })
+        .Concat(upgrades.Skip(Upgrades.Length)).Where(static upgrade => upgrade.From is not null)
+        .Aggregate(this, static (shape, rename) => shape.With(rename));
 
     private static string ParentOf(ValueShape value) => value.Path[..Math.Max(0, value.Path.LastIndexOf(
         value.Type == ValueShape.Subtype ? '(' : value.Path.EndsWith(']') ? '[' : '.'))];
 
     private TableShape With(UpgradeShape rename) => this with
     {
-        Values = Array.ConvertAll(Values, value =>
-            value.Path.StartsWith($"$.{rename.From}", StringComparison.Ordinal)
-            && value.Path[$"$.{rename.From}".Length..] is ("" or ['.' or '[' or '(', ..]) and var rest
-                ? value with { Path = $"$.{rename.To}{rest}" }
-                : value),
+        Values = Array.ConvertAll(Values, value => value.IsWithin($"$.{rename.From}")
+            ? value with { Path = $"$.{rename.To}{value.Path[$"$.{rename.From}".Length..]}" }
+            : value),
     };
 
     private IEnumerable<string> Compare(TableShape other)
     {
         foreach (var value in Values)
         {
-            if (other.Find(value.Path) is { } same && (same.Type != value.Type
-                || !HaveSameMembers(same.Members ?? [], value.Members ?? [])))
+            if (other.Find(value.Path) is { } same && value.ConflictWith(same) is { } conflict)
             {
-                yield return $"{value.Path} is {Describe(value)} in one version, and {Describe(same)} in the other";
+                yield return conflict;
             }
         }
         var (own, others) = (NotIn(other), other.NotIn(this));
@@ -75,14 +110,11 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
         }
         foreach (var value in own.Concat(others).Except(renamed.SelectMany(static p => new[] { p.one, p.another })))
         {
-            if (value.IsRequired || value.Type == ValueShape.Subtype)
+            if (value.ConflictWithout(Find(ParentOf(value)) ?? value) is { } conflict)
             {
-                yield return $"only one version has {value.Path}{(value.IsRequired ? ", and it has no default" : "")}";
+                yield return conflict;
             }
         }
-
-        static string Describe(ValueShape value) =>
-            value.Members is null ? value.Type : $"{value.Type} {{{string.Join(", ", value.Members)}}}";
     }
 
     /// <summary>The properties and subtypes that another shape lacks, although it has their object.</summary>

@@ -94,7 +94,7 @@ internal sealed class TransactionBuilder(
                 index.EntriesIn(_rows); // Without its entries, the index could miss a duplicate.
             }
         }
-        var after = changes.Aggregate(_rows, static (rows, change) => rows.With(change.Key, change.Row));
+        var after = changes.Aggregate(_rows, (rows, each) => rows.With(each.Key, each.Row, machine.PreparedIndexes));
         foreach (var (key, _) in after.HasIndexes ? changes : [])
         {
             if (after.ViolationBy(key) is { } violation)

@@ -6,29 +6,45 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>One place in the JSON of a type.</summary>
-/// <param name="Path">Its <see cref="JsonPlace.Path"/>.</param>
-/// <param name="Type">What it holds. It names no class of the application, because those may be renamed.</param>
-/// <param name="IsRequired">Whether a value without it cannot be read.</param>
-/// <param name="Members">For an enum, each number with its names.</param>
-internal sealed record ValueShape(string Path, string Type, bool IsRequired = false, string[]? Members = null)
-{
-    public const string Object = "object";
-    public const string Subtype = "subtype";
-    public const string TextEnum = "enum as text";
-}
-
 /// <summary>Describes the types of a context. It asks the context, because the options refuse some types.</summary>
 internal sealed class TypeShapes(JsonSerializerContext context)
 {
     /// <summary>Types that contain each other can have very many paths.</summary>
-    private const int PathsMax = 1024;
+    public const int PathsMax = 1024;
 
     private readonly ConditionalWeakTable<Type, Described> _known = [];
 
     public ValueShape[] Of(Type type) => Describe(type).Values;
 
     public uint ChecksumOf(Type type) => Describe(type).Checksum;
+
+    /// <summary>The checksum that the release 0.3.0 has for the type. Kept answers name their command by it.</summary>
+    public uint OutlineChecksumOf(Type type) => Describe(type).OutlineChecksum;
+
+    /// <summary>The kind of a collection that can drop or reorder the items of a list; otherwise null.</summary>
+    public static string? OrderOf(Type? collection) => collection?.Name.Split('`')[0] switch
+    {
+        null => null,
+        "HashSet" or "ISet" or "IReadOnlySet" or "ImmutableHashSet" or "IImmutableSet" => "set",
+        "SortedSet" or "ImmutableSortedSet" => "sorted set",
+        "Stack" or "ConcurrentStack" or "ImmutableStack" or "IImmutableStack" => "stack",
+        _ => OrderOf(collection!.BaseType),
+    };
+
+    private static uint ChecksumOf(IEnumerable<ValueShape> values) => Crc32C.Of(ShapeJson.RowOf(values.ToArray()).Json);
+
+    private static string? DetailOf(JsonTypeInfo? contract, JsonNumberHandling numbers) => contract switch
+    {
+        { Kind: JsonTypeInfoKind.Enumerable } => OrderOf(contract.Type),
+        { KeyType: { IsEnum: true } key } => $"keys {string.Join(", ", Enum.GetNames(key))}",
+        { KeyType: { } key } => key.Namespace == nameof(System) ? ValueShape.PlainKeys + key.Name : "converted keys",
+        { Kind: JsonTypeInfoKind.Object } when contract.Options.ReferenceHandler == ReferenceHandler.Preserve =>
+            ValueShape.WithReferences,
+        { PolymorphismOptions: { } subtypes } => $"subtypes in {subtypes.TypeDiscriminatorPropertyName}",
+        not null when IndexedProperty.IsNumber(contract.Type) && numbers.HasFlag(JsonNumberHandling.WriteAsString) =>
+            "in quotes",
+        _ => null,
+    };
 
     private static string[] MembersOf(Type type) =>
     [
@@ -40,7 +56,7 @@ internal sealed class TypeShapes(JsonSerializerContext context)
     {
         _ when !JsonPlace.IsBuiltIn(contract.Converter) => "converted",
         { Kind: JsonTypeInfoKind.Object } => ValueShape.Object,
-        { Kind: JsonTypeInfoKind.Enumerable } => "list",
+        { Kind: JsonTypeInfoKind.Enumerable } => ValueShape.List,
         { Kind: JsonTypeInfoKind.Dictionary } => "dictionary",
         { Type.IsEnum: true } => Enum.GetValuesAsUnderlyingType(contract.Type) is { Length: > 0 } numbers
             && JsonSerializer.Serialize(Enum.ToObject(contract.Type, numbers.GetValue(0)!), contract) is ['"', ..]
@@ -49,59 +65,70 @@ internal sealed class TypeShapes(JsonSerializerContext context)
         _ => contract.Type.Name,
     };
 
-    private Described Describe(Type type) => _known.GetOrAdd(
-        type,
-        static (each, self) =>
-        {
-            List<ValueShape> values = [];
-            self.Add(values, "$", each, null, []);
-            return new([.. values], Crc32C.Of(ShapeJson.RowOf(values.ToArray()).Json));
-        },
-        this);
+    private Described Describe(Type type) => _known.GetOrAdd(type, static (each, self) => self.Walk(each), this);
 
-    private void Add(List<ValueShape> all, string path, Type type, JsonPropertyInfo? property, Type[] outer)
+    private Described Walk(Type type)
+    {
+        List<ValueShape> values = [];
+        Add(values, new("$", PropertyRole.Stored, context.Options.NumberHandling, []), type, null);
+        var outline = values.Where(static value => value.Role != PropertyRole.SetOnly)
+            .Select(static value => new ValueShape(value.Path, value.Type, value.IsRequired, value.Members));
+        return new([.. values], ChecksumOf(values), ChecksumOf(outline));
+    }
+
+    private void Add(List<ValueShape> all, Position at, Type type, PropertyModel? model)
     {
         if (all.Count >= PathsMax)
         {
             return;
         }
         var plain = Nullable.GetUnderlyingType(type) ?? type;
-        var isConverted = !JsonPlace.IsBuiltIn(property?.CustomConverter);
+        var isConverted = !JsonPlace.IsBuiltIn(model?.Property.CustomConverter);
         var contract = isConverted ? null : context.GetTypeInfo(plain);
         var kind = isConverted ? "converted"
-            : plain.IsEnum && property?.CustomConverter is not null ? ValueShape.TextEnum
+            : plain.IsEnum && model?.Property.CustomConverter is not null ? ValueShape.TextEnum
             : contract is null ? plain.Name
             : KindOf(contract);
+        var depth = Array.IndexOf(at.Outer, plain);
+        var detail = model is { Role: PropertyRole.GetOnly, Absent.Json: { } constant }
+            ? FormattableString.Invariant($"a constant with the checksum {Crc32C.Of(constant):x8}")
+            : depth < 0 ? DetailOf(contract, at.Numbers) : FormattableString.Invariant($"the type at depth {depth}");
         all.Add(new(
-            path, plain == type ? kind : kind + "?",
-            property is not null && !ChangedProperties.IsNullIfAbsent(property) && (property.IsRequired
-                || property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false }),
-            plain.IsEnum ? MembersOf(plain) : null));
-        if (contract is not null && !outer.Contains(plain))
+            at.Path, plain == type ? kind : kind + "?", model?.IsRequired == true,
+            plain.IsEnum ? MembersOf(plain) : null, at.Role, model?.Absent.Kind ?? Absence.Zero,
+            model?.MayBeOmitted == true, plain != type || !type.IsValueType, detail));
+        if (contract is not null && depth < 0)
         {
-            AddParts(all, path, contract, [.. outer, plain]);
+            AddParts(all, at with { Outer = [.. at.Outer, plain] }, contract);
         }
     }
 
-    private void AddParts(List<ValueShape> all, string path, JsonTypeInfo contract, Type[] outer)
+    private void AddParts(List<ValueShape> all, Position at, JsonTypeInfo contract)
     {
-        foreach (var property in contract.Properties.Where(static each => each.Get != null && !each.IsExtensionData))
+        foreach (var model in PropertyModel.AllOf(contract).Where(static each => each.Role != PropertyRole.Ignored))
         {
-            Add(all, $"{path}.{property.Name}", property.PropertyType, property, outer);
+            var inner = new Position(
+                $"{at.Path}.{model.Property.Name}", at.Role == PropertyRole.Stored ? model.Role : at.Role,
+                model.OwnNumbers ?? context.Options.NumberHandling, at.Outer);
+            Add(all, inner, model.Property.PropertyType, model);
         }
         if (contract.ElementType is { } element)
         {
-            Add(all, path + "[]", element, null, outer);
+            Add(all, at with { Path = at.Path + "[]" }, element, null);
         }
         foreach (var derived in contract.PolymorphismOptions?.DerivedTypes ?? [])
         {
-            if (!outer.Contains(derived.DerivedType) && context.GetTypeInfo(derived.DerivedType) is { } own)
+            if (!at.Outer.Contains(derived.DerivedType) && context.GetTypeInfo(derived.DerivedType) is { } own)
             {
-                all.Add(new(FormattableString.Invariant($"{path}({derived.TypeDiscriminator})"), ValueShape.Subtype));
-                AddParts(all, all[^1].Path, own, [.. outer, derived.DerivedType]);
+                var path = FormattableString.Invariant($"{at.Path}({derived.TypeDiscriminator})");
+                all.Add(new(path, ValueShape.Subtype, Role: at.Role));
+                AddParts(all, at with { Path = path, Outer = [.. at.Outer, derived.DerivedType] }, own);
             }
         }
     }
 
-    private sealed record Described(ValueShape[] Values, uint Checksum);
+    /// <summary>A path, with what it has from the properties and types around it.</summary>
+    private sealed record Position(string Path, PropertyRole Role, JsonNumberHandling Numbers, Type[] Outer);
+
+    private sealed record Described(ValueShape[] Values, uint Checksum, uint OutlineChecksum);
 }

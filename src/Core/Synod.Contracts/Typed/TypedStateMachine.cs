@@ -48,6 +48,8 @@ public abstract class TypedStateMachine : IStateMachine
     /// <summary>The states that are built from snapshots share it.</summary>
     internal ChangeLog ChangeLog { get; } = new();
 
+    internal PreparedIndexes PreparedIndexes => _store.Prepared;
+
     /// <summary>The present rows. Any thread may ask.</summary>
     internal Rows Rows => _store.Rows;
 
@@ -83,6 +85,18 @@ public abstract class TypedStateMachine : IStateMachine
     /// </param>
     protected Table<T> Table<T>(string name, params Func<JsonNode, JsonNode>[] upgrades)
         where T : notnull => new(Work, new(CheckName(name), null, typeof(T), upgrades));
+
+    /// <summary>Values by an id.</summary>
+    /// <typeparam name="TKey">
+    /// An integer or a Guid; a type with one such property or one text; or a type whose converter writes one of these.
+    /// </typeparam>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <param name="name">The stored name. With another name, it is another table.</param>
+    /// <param name="upgrades">As for a table with texts as keys. They do not change the keys.</param>
+    protected Table<TKey, T> Table<TKey, T>(string name, params Func<JsonNode, JsonNode>[] upgrades)
+        where TKey : notnull
+        where T : notnull =>
+        new(Work, new(CheckName(name), null, typeof(T), upgrades) { Id = () => Json.IdOf(typeof(TKey)) });
 
     /// <summary>A single value.</summary>
     /// <typeparam name="T">The type of the value.</typeparam>

@@ -25,6 +25,8 @@ internal sealed class UnitOfWork
     /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>
     public Rows Rows => _rows;
 
+    public StateJson Json => _machine.Json;
+
     public StateSchema Schema => _machine.Schema;
 
     /// <summary>The rows on which the command depends. A key can repeat.</summary>

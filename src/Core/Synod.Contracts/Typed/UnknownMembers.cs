@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>The properties of a stored object that its present type lacks.</summary>
+/// <summary>The properties of a stored object that its present type lacks or ignores.</summary>
 /// <param name="Place">The object, without them.</param>
 /// <param name="Members">The properties.</param>
 internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
@@ -13,12 +13,16 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
     public static UnknownMembers? TakeFrom(JsonPlace place)
     {
         if (place is not { Contract: { Kind: JsonTypeInfoKind.Object } contract, Node: JsonObject stored }
-            || contract.Options.ReferenceHandler == ReferenceHandler.Preserve
-            || contract.Properties.Any(static p => p.IsExtensionData))
+            || contract.Options.ReferenceHandler == ReferenceHandler.Preserve)
         {
             return null;
         }
-        var known = contract.Properties.Select(place.StoredNameOf).ToList();
+        var isIgnored = PropertyModel.AllOf(contract).ToLookup(
+            static model => model.Role == PropertyRole.Ignored, model => place.StoredNameOf(model.Property));
+        // Extension data takes all other properties, but not an ignored one.
+        List<string?> known = contract.Properties.Any(static property => property.IsExtensionData)
+            ? [.. stored.Select(static member => member.Key).Except(isIgnored[true])]
+            : [.. isIgnored[false]];
         if (place.Declared.PolymorphismOptions is { TypeDiscriminatorPropertyName: var discriminator } subtypes)
         {
             if (stored.ContainsKey(discriminator) && subtypes.DerivedTypes.All(s => s.DerivedType != contract.Type))
@@ -40,13 +44,16 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
     /// An object with an unknown property that also lacks a known one looks like a rename. The new name would get its
     /// default in place of the stored value. Call this before defaults are added.
     /// </summary>
-    /// <param name="areDistinct">Whether some version has had both of two paths; null if none is known.</param>
     /// <returns>The reason to refuse the object, or null.</returns>
-    public string? RenameProblem(Func<string, string, bool>? areDistinct) => (
+    public string? RenameProblem(IWriters? writers) => (
         from absent in Place.Contract.Properties
-        where JsonPlace.IsRead(absent, Place.Contract) && Place.StoredNameOf(absent) is null
+        where !absent.IsExtensionData && Place.StoredNameOf(absent) is null
+        let role = PropertyModel.Of(absent, Place.Contract).Role
         from unknown in Members
-        where areDistinct?.Invoke($"{Place.Path}.{unknown.Key}", $"{Place.Path}.{absent.Name}") != true
+        where role == PropertyRole.Stored || (role is PropertyRole.Calculated or PropertyRole.GetOnly
+            && writers is { AreDescribed: true } && writers.Store($"{Place.Path}.{unknown.Key}"))
+        where Place.Contract.Properties.All(ignored => ignored.Name != unknown.Key)
+        where writers?.HaveBoth($"{Place.Path}.{unknown.Key}", $"{Place.Path}.{absent.Name}") != true
         select $"It has {Place.Path}.{unknown.Key} and lacks {Place.Path}.{absent.Name}. A renamed property needs "
             + $"{RowUpgrade.RenamerIn(Place.Path)}, and a removed one an upgrade that removes it.").FirstOrDefault();
 }

@@ -25,7 +25,9 @@ internal static class Upkeep
     public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), work =>
     {
         var (schema, rows) = (work.Schema, work.Rows);
-        var own = new InstanceShape(schema.Tables, [.. schema.Indexes.Select(static i => i.Definition.Name)], bytesMax);
+        var indexes = Array.ConvertAll(schema.Indexes, static index => index.Definition);
+        var own = new InstanceShape(schema.Tables, [.. indexes.Select(static index => index.Name)], bytesMax, indexes);
+        DescribeEarlierRows(work);
         work.Scan(new(RowKey.Instances));
         PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own));
         var all = InstanceShape.AllIn(rows).Where(each => each.Member != members.Self).ToList();
@@ -105,6 +107,23 @@ internal static class Upkeep
             bytes += place.Bytes;
         }
     });
+
+    /// <summary>
+    /// The releases up to 0.3.0 have not stored the roles of properties. The first later instance stores its own, so
+    /// that the rows are protected from the next version even if no command writes their table.
+    /// </summary>
+    private static void DescribeEarlierRows(UnitOfWork work)
+    {
+        foreach (var format in work.Schema.Formats)
+        {
+            var table = work.Rows.Of(format.Table);
+            var hasRows = format.Part is null ? table.Count > 0 : table.Find(format.Part) is not null;
+            if (hasRows && TableHistory.Of(work.Rows, format, work.Json).DescribedSince is null)
+            {
+                work.Put(TableShape.KeyOf(format, work.Json), ShapeJson.RowOf(TableShape.Of(format, work.Json)));
+            }
+        }
+    }
 
     private static long TimeOf(string member, Rows rows) =>
         rows.Find(new(RowKey.Clocks, member)) is { } report ? ShapeJson.ReadNumber(report) : 0;

@@ -4,6 +4,14 @@ using Synod.Contracts.Typed;
 
 namespace Synod.Typed;
 
+/// <summary>A row that this version cannot read.</summary>
+/// <param name="Reason">It names table, key and property.</param>
+/// <param name="IsFatal">
+/// Whether the row was there before this version, whose deployment must then stop. A later row must not take the
+/// running instances out of service, because they would all fail at once.
+/// </param>
+internal sealed record UnreadableRow(string Reason, bool IsFatal);
+
 /// <summary>
 /// Finds a row that this version cannot read: among all rows at the start, and then among the written ones. It reads
 /// one row of each form, which is much cheaper than reading all.
@@ -15,38 +23,74 @@ internal sealed class RowCheck
 
     private readonly HashSet<(string Format, uint Form)> _readable = [];
     private ulong _checkedUpTo;
-    private (RowKey Key, Row Row, RowTree Shapes, string Problem)? _failure;
+    private Failure? _failure;
 
-    /// <returns>Why a row cannot be read, with table and property; null if all can.</returns>
-    public string? Run(TypedStateMachine machine, CancellationToken cancellationToken)
+    /// <summary>Whether a check has ended without a fatal row.</summary>
+    private bool _hasServed;
+
+    /// <summary>The result of the last check.</summary>
+    public UnreadableRow? Found => _failure?.Found;
+
+    /// <returns>A fatal row if there is one, or else any unreadable one; null if all can be read.</returns>
+    public UnreadableRow? Run(TypedStateMachine machine, CancellationToken cancellationToken)
     {
         var rows = machine.Rows;
         if (_failure is { } known && ReferenceEquals(rows.Find(known.Key), known.Row)
             && rows.Of(RowKey.Shapes) == known.Shapes)
         {
-            return known.Problem;
+            return Found;
         }
-        var (codec, after) = (RowCodec.ForReading(rows, machine.Json), _checkedUpTo > rows.Revision ? 0 : _checkedUpTo);
-        foreach (var format in machine.Schema.OfOneType.Where(static format => format.Table != RowKey.Answers))
+        var failures = machine.Schema.OfOneType.Where(static format => format.Table != RowKey.Answers)
+            .SelectMany(format => FailuresIn(format, rows, machine.Json, cancellationToken));
+        _failure = null;
+        foreach (var failure in failures)
         {
-            var enums = EnumsOf(machine.Json.Shapes.Of(format.Type));
-            foreach (var (key, row) in rows.Of(format.Table).WrittenAfter(after))
+            _failure = failure;
+            if (_hasServed || failure.Found.IsFatal)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                if ((format.Part ?? key) == key && (format.Name, FormOf(row, enums)) is var form
-                    && !_readable.Contains(form))
-                {
-                    if (ProblemOf(codec, new(format.Table, key), row, format) is { } problem)
-                    {
-                        _failure = (new(format.Table, key), row, rows.Of(RowKey.Shapes), problem);
-                        return problem;
-                    }
-                    _ = _readable.Count < FormsMax && _readable.Add(form);
-                }
+                return Found;
             }
         }
-        (_checkedUpTo, _failure) = (rows.Revision, null);
-        return null;
+        _hasServed = true;
+        if (_failure is null)
+        {
+            _checkedUpTo = rows.Revision;
+        }
+        return Found;
+    }
+
+    private IEnumerable<Failure> FailuresIn(
+        RowFormat format, Rows rows, StateJson json, CancellationToken cancellationToken)
+    {
+        var (codec, shape) = (RowCodec.ForReading(rows, json), json.Shapes.Of(format.Type));
+        var (enums, id) = (EnumsOf(shape), format.Id?.Invoke());
+        var ownSince = rows.Find(TableShape.KeyOf(format, json))?.Stamp ?? ulong.MaxValue;
+        // A calculation can give the stored value in one row, and another value in the next row of that form.
+        var readsAll = TableHistory.Of(rows, format, json).HasDroppedSetters;
+        foreach (var (name, row) in rows.Of(format.Table).WrittenAfter(_checkedUpTo > rows.Revision ? 0 : _checkedUpTo))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if ((format.Part ?? name) != name)
+            {
+                continue;
+            }
+            var (key, form) = (new RowKey(format.Table, name), (format.Name, FormOf(row, enums)));
+            if (id is not null && id.IdOf(name) is null)
+            {
+                yield return new(key, row, rows.Of(RowKey.Shapes), new(id.Refusal(key).Message, !_hasServed));
+            }
+            else if ((readsAll || !_readable.Contains(form)) && ProblemOf(codec, key, row, format) is { } problem)
+            {
+                // The own shape also belongs to versions that differ only in code. Only another shape is a later one.
+                var isLater = row.Upgrades == format.Version && TableShape.StampedIn(rows, format.Name)
+                    .Any(other => other.Stamp > ownSince && other.Stamp <= row.Stamp);
+                yield return new(key, row, rows.Of(RowKey.Shapes), new(problem, !_hasServed && !isLater));
+            }
+            else if (_readable.Count < FormsMax)
+            {
+                _readable.Add(form);
+            }
+        }
     }
 
     private static string? ProblemOf(RowCodec codec, RowKey key, Row row, RowFormat format)
@@ -93,4 +137,6 @@ internal sealed class RowCheck
         }
         return form;
     }
+
+    private sealed record Failure(RowKey Key, Row Row, RowTree Shapes, UnreadableRow Found);
 }

@@ -93,7 +93,10 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
                 if (node.Host is { } host && state.Requests.Replica is not null)
                 {
                     await PassAsync(host).ConfigureAwait(false);
-                    pause = Problem is null ? pause : PausePerFailure * Stopwatch.GetElapsedTime(began);
+                    if (Problem is not null || _rows.Found is not null)
+                    {
+                        pause = PausePerFailure * Stopwatch.GetElapsedTime(began);
+                    }
                 }
             }
             catch (Exception e) when (e is SynodException or OperationCanceledException)
@@ -129,9 +132,15 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         _ = replica is { Schema.Indexes: [], Rows.HasIndexes: false } && !WritesOlderFormat(replica)
             && _started.TrySetResult();
         var problem = await RegisterAsync(replica.Rows).ConfigureAwait(false);
+        replica.PreparedIndexes.Prepare(replica.Rows, Rules.BytesMax);
         foreach (var index in problem is null ? replica.Schema.Indexes : [])
         {
-            problem = await FinishAsync(Upkeep.Build(index), index.Title).ConfigureAwait(false) ?? problem;
+            var failure = await FinishAsync(Upkeep.Build(index), index.Title).ConfigureAwait(false);
+            // A later row can break the index of all running instances at once. The warnings report that.
+            if (!Checked.IsCompleted || Problem is not null || !index.ExistsIn(replica.Rows))
+            {
+                problem = failure ?? problem;
+            }
         }
         replica = state.Requests.Replica ?? replica;
         if (replica.NeedsIndexFormat)
@@ -144,8 +153,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             return; // In a new cluster, a value could otherwise be refused for a version that never ran.
         }
         _started.TrySetResult();
-        problem = _rows.Run(replica, _stopping.Token) ?? problem;
-        Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules) : null);
+        var unreadable = _rows.Run(replica, _stopping.Token);
+        problem = unreadable is { IsFatal: true } ? unreadable.Reason : problem;
+        Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules, unreadable) : null);
         await ExpireAsync(replica.Schema).ConfigureAwait(false);
     }
 

@@ -15,7 +15,7 @@ internal sealed class StateWarnings(MemberView members)
     private (RowTree? Instances, string? Conflict) _compared;
 
     /// <returns>The text, and a kind that does not change with its numbers; null if all is well.</returns>
-    public (string Kind, string Text)? FirstOf(TypedStateMachine replica, WriterRules rules)
+    public (string Kind, string Text)? FirstOf(TypedStateMachine replica, WriterRules rules, UnreadableRow? unreadable)
     {
         var rows = replica.Rows;
         if (rows.Bytes > rules.BytesMax / 100 * FullPercent)
@@ -24,12 +24,16 @@ internal sealed class StateWarnings(MemberView members)
                 CultureInfo.InvariantCulture,
                 $"it takes {rows.Bytes} of {rules.BytesMax} bytes of memory, and refuses to grow above that"));
         }
+        if (unreadable is not null)
+        {
+            return ("row", $"the requests for a row fail: {unreadable.Reason}");
+        }
         if (_compared.Instances != rows.Of(RowKey.Instances))
         {
             var conflicts =
                 from other in InstanceShape.AllIn(rows)
                 where other.Member != members.Members.Self
-                from conflict in new StateShape(replica.Schema.Tables).ConflictsWith(new(other.Shape.Tables))
+                from conflict in new StateShape(replica.Schema.Tables).CertainConflictsWith(new(other.Shape.Tables))
                 select $"{members.NameOf(other.Member)} runs another version: {conflict}";
             _compared = (rows.Of(RowKey.Instances), conflicts.FirstOrDefault());
         }

@@ -1,0 +1,129 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What a type does with the JSON of a property. The names are stored.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<PropertyRole>))]
+internal enum PropertyRole
+{
+    /// <summary>The shapes of the release 0.3.0 have no roles.</summary>
+    Unknown,
+
+    /// <summary>It is written and read.</summary>
+    Stored,
+
+    /// <summary>It is written, but not read, and has no field.</summary>
+    Calculated,
+
+    /// <summary>It is written, but not read. Only the constructor fills its field.</summary>
+    GetOnly,
+
+    /// <summary>It is read, but not written.</summary>
+    SetOnly,
+
+    /// <summary>It is neither written nor read, as if the type lacked it.</summary>
+    Ignored,
+}
+
+/// <summary>
+/// How a type treats one property. Reading, indexes and the comparison of versions all ask here, so they agree.
+/// </summary>
+internal sealed class PropertyModel
+{
+    private static readonly ConditionalWeakTable<JsonPropertyInfo, PropertyModel> s_known = [];
+
+    private readonly JsonIgnoreCondition _condition;
+
+    private PropertyModel(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        Property = property;
+        Owner = owner;
+        _condition = property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
+            is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition;
+        Setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
+        Role = FindRole();
+    }
+
+    public JsonPropertyInfo Property { get; }
+
+    public JsonTypeInfo Owner { get; }
+
+    public PropertyRole Role { get; }
+
+    /// <summary>Trimming keeps it, because the generated context asks for the property by its name.</summary>
+    public MethodInfo? Setter { get; }
+
+    /// <summary>What a row without the property reads, as far as the type alone shows that.</summary>
+    public AbsentValue Absent => field ??= AbsentValue.Probe(this);
+
+    /// <summary>Generated code sets such a property to null or 0 if it is absent, whatever its initializer.</summary>
+    public bool IsInit => Property.AssociatedParameter is { IsMemberInitializer: true };
+
+    /// <summary>A nullable parameter needs no default.</summary>
+    public bool IsNullIfAbsent =>
+        Property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: true };
+
+    public bool IsRequired => !IsNullIfAbsent && (Property.IsRequired
+        || Property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false });
+
+    /// <summary>Whether a writer with this type omits null or 0. An absent property then has that value.</summary>
+    public bool MayBeOmitted => Property.IsGetNullable
+        ? OmitsNull
+        : _condition is JsonIgnoreCondition.WhenWritingDefault && Property.PropertyType.IsValueType;
+
+    /// <summary>Whether JSON omits a null of the property, although its absence reads as its initializer.</summary>
+    public bool HidesNull =>
+        Property is { Get: not null, IsGetNullable: false, PropertyType.IsValueType: false } && IsInit && OmitsNull;
+
+    /// <summary>Null if it has the format of the context.</summary>
+    public JsonNumberHandling? OwnNumbers => Property.NumberHandling ?? Owner.NumberHandling;
+
+    private bool OmitsNull =>
+        _condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
+
+    private bool HasPrivateSetter => Setter is { IsPublic: false } && _condition != JsonIgnoreCondition.WhenReading
+        && Property is { Get: not null, AssociatedParameter: null };
+
+    public static PropertyModel Of(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        s_known.GetOrAdd(property, static (each, contract) => new(each, contract), owner);
+
+    public static IEnumerable<PropertyModel> AllOf(JsonTypeInfo owner) =>
+        owner.Properties.Where(static property => !property.IsExtensionData).Select(property => Of(property, owner));
+
+    /// <summary>Lets the serializer use the setters that generated code cannot reach.</summary>
+    public static void OpenPrivateSetters(JsonTypeInfo owner)
+    {
+        foreach (var model in AllOf(owner).Where(static each => each.HasPrivateSetter))
+        {
+            model.Property.Set = model.Set;
+        }
+    }
+
+    public void Set(object target, object? value) =>
+        Setter!.Invoke(target, BindingFlags.DoNotWrapExceptions, null, [value], null);
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
+    private PropertyRole FindRole()
+    {
+        if (_condition == JsonIgnoreCondition.Always)
+        {
+            return PropertyRole.Ignored;
+        }
+        var isRead = JsonPlace.IsRead(Property, Owner) || HasPrivateSetter;
+        if (Property.Get is null || _condition == JsonIgnoreCondition.WhenWriting)
+        {
+            return isRead ? PropertyRole.SetOnly : PropertyRole.Ignored;
+        }
+        if (isRead)
+        {
+            return PropertyRole.Stored;
+        }
+        return Property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(each => StateJson.Stores(Property, each))
+            ? PropertyRole.GetOnly
+            : PropertyRole.Calculated;
+    }
+}

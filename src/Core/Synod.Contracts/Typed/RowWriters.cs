@@ -1,0 +1,60 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>What is known about the versions that can have written a value. Its JSON alone does not show it.</summary>
+internal interface IWriters
+{
+    /// <summary>False for a value of the releases up to 0.3.0, which let a setter change what it reads.</summary>
+    bool AreDescribed { get; }
+
+    /// <summary>Whether the same JSON can have another meaning in the present type.</summary>
+    bool AreAmbiguous => false;
+
+    /// <summary>Whether a version has had both paths, so that the second is no new name of the first.</summary>
+    bool HaveBoth(string unknown, string absent);
+
+    /// <summary>Whether the value at a path can be data, and not only the result of a calculation.</summary>
+    bool Store(string path);
+
+    /// <summary>Whether a version stores null or 0 at a path by omitting it.</summary>
+    bool Omit(string path) => false;
+
+    /// <inheritdoc cref="ValueShape.OmitsOtherZeroThan"/>
+    bool OmitOtherZero(string path) => false;
+
+    /// <inheritdoc cref="ValueShape.HasOtherEnumThan"/>
+    bool HaveOtherEnumWithin(string path) => false;
+
+    /// <summary>Whether a version has a dictionary at a path whose keys are no enum.</summary>
+    bool HavePlainKeys(string path) => false;
+
+    /// <summary>Whether a version has a list at a path.</summary>
+    bool KeepOrder(string path) => false;
+}
+
+/// <summary>The writers of a row, by the shapes that are stored for its table.</summary>
+internal sealed class RowWriters(TableHistory history, Row row) : IWriters
+{
+    public bool AreDescribed => row.Stamp >= history.DescribedSince;
+
+    public bool AreAmbiguous => history.IsAmbiguous;
+
+    public bool HaveBoth(string unknown, string absent) =>
+        history.Shapes.Any(shape => shape.Find(unknown) is not null && shape.Find(absent) is not null);
+
+    public bool Store(string path) => history.At(path, row).Any(static value => value.IsStored);
+
+    public bool Omit(string path) => history.HasOmissions
+        && history.At(path, row).Any(static value => value is { IsStored: true, IsOmitted: true });
+
+    public bool OmitOtherZero(string path) => history.Own.Any(
+        own => own.Path == path && history.At(path, row).Any(value => value.OmitsOtherZeroThan(own)));
+
+    public bool HaveOtherEnumWithin(string path) => history.Own.Any(
+        own => own.IsWithin(path) && history.At(own.Path, row).Any(value => value.HasOtherEnumThan(own)));
+
+    public bool HavePlainKeys(string path) => history.At(path, row)
+        .Any(static value => value.Detail?.StartsWith(ValueShape.PlainKeys, StringComparison.Ordinal) == true);
+
+    public bool KeepOrder(string path) => history.At(path, row)
+        .Any(static value => value is { Role: PropertyRole.Stored, Type: ValueShape.List, Detail: null });
+}

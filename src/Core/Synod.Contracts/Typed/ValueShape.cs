@@ -1,0 +1,108 @@
+using System.Text.Json.Serialization;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>One place in the JSON of a type. The release 0.3.0 has the first four values, and skips the rest.</summary>
+/// <param name="Path">Its <see cref="JsonPlace.Path"/>.</param>
+/// <param name="Type">What it holds. It names no class of the application, because those may be renamed.</param>
+/// <param name="IsRequired">Whether the serializer refuses a value without it.</param>
+/// <param name="Members">For an enum, each number with its names.</param>
+/// <param name="Role">That of its property. Nothing inside a property that is not stored is stored.</param>
+/// <param name="Absent">What a value without it reads.</param>
+/// <param name="IsOmitted">Whether null or 0 is left out.</param>
+/// <param name="CanBeNull">Whether an omitted value is null, and not 0.</param>
+/// <param name="Detail">What else two versions must agree on, such as the type of a dictionary's keys.</param>
+internal sealed record ValueShape(
+    string Path, string Type, bool IsRequired = false, string[]? Members = null,
+    PropertyRole Role = PropertyRole.Unknown, Absence Absent = Absence.Zero, bool IsOmitted = false,
+    bool CanBeNull = false, string? Detail = null)
+{
+    public const string Object = "object";
+    public const string List = "list";
+    public const string Subtype = "subtype";
+    public const string TextEnum = "enum as text";
+
+    /// <summary>The detail of an object that cannot keep unknown properties.</summary>
+    public const string WithReferences = "with references";
+
+    /// <summary>Begins the detail of a dictionary whose keys are no enum.</summary>
+    public const string PlainKeys = "keys of ";
+
+    [JsonIgnore]
+    public bool IsStored => Role == PropertyRole.Stored || (Role == PropertyRole.Unknown && IsRequired);
+
+    public bool IsWithin(string path) =>
+        Path.StartsWith(path, StringComparison.Ordinal) && Path[path.Length..] is "" or ['.' or '[' or '(', ..];
+
+    /// <summary>Why two versions that both have this place cannot share it; null if they can.</summary>
+    public string? ConflictWith(ValueShape other)
+    {
+        var haveRoles = Role != PropertyRole.Unknown && other.Role != PropertyRole.Unknown;
+        if (Type != other.Type || !HasMembersOf(other) || (haveRoles && Detail != other.Detail))
+        {
+            return $"{Path} is {Describe()} in one version, and {other.Describe()} in the other";
+        }
+        if (DescribeRole() is { } role && other.DescribeRole() is { } otherRole && role != otherRole)
+        {
+            return $"{Path} is {role} in one version, and {otherRole} in the other";
+        }
+        return haveRoles && (OmitsAgainst(other) || other.OmitsAgainst(this))
+            ? $"one version omits {Path} if it is null or 0, and the other does not have that default"
+            : null;
+    }
+
+    /// <summary>Why another version must not lack this place; null if it may.</summary>
+    /// <param name="parent">The object around it.</param>
+    public string? ConflictWithout(ValueShape parent) => this switch
+    {
+        { IsRequired: true } => $"only one version has {Path}, and it has no default",
+        { Type: Subtype } => $"only one version has {Path}",
+        { Absent: Absence.Refused } => $"only one version has {Path}, and its default is not certain",
+        { Role: PropertyRole.GetOnly } => $"only one version has {Path}, and it has no setter",
+        _ when parent.Detail == WithReferences => $"only one version has {Path}, and references are preserved",
+        _ => null,
+    };
+
+    /// <summary>Whether its omitted value is another one for a reader: null for 0, or another member.</summary>
+    public bool OmitsOtherZeroThan(ValueShape reader)
+    {
+        if (!IsStored || !IsOmitted || (CanBeNull && reader.CanBeNull))
+        {
+            return false;
+        }
+        return CanBeNull != reader.CanBeNull || (Members is null
+            ? Type != reader.Type && !(IsNumber(Type) && IsNumber(reader.Type))
+            : !NamesOfZero().Intersect(reader.NamesOfZero()).Any());
+    }
+
+    /// <summary>Whether a reader calculates another enum here, so that an equal number proves nothing.</summary>
+    public bool HasOtherEnumThan(ValueShape reader) => IsStored && !reader.IsStored && !HasMembersOf(reader);
+
+    private static bool IsNumber(string type) =>
+        Enum.TryParse(type, out TypeCode code) && code is >= TypeCode.SByte and <= TypeCode.Decimal;
+
+    private static string[] PartsOf(string member) => member.Split('=', EnumMembers.Separator);
+
+    private string[] NamesOfZero() =>
+        (Members ?? []).Select(PartsOf).FirstOrDefault(static parts => parts[0] == "0")?[1..] ?? ["0"];
+
+    private bool OmitsAgainst(ValueShape reader) =>
+        OmitsOtherZeroThan(reader)
+        || (IsOmitted && reader.Absent != Absence.Zero && !(reader.IsOmitted && reader.Absent == Absent));
+
+    /// <summary>A number may have gained second names.</summary>
+    private bool HasMembersOf(ValueShape other) => Members?.Length == other.Members?.Length
+        && (Members ?? []).Select(PartsOf).Zip((other.Members ?? []).Select(PartsOf))
+            .All(static pair => pair.First.All(pair.Second.Contains) || pair.Second.All(pair.First.Contains));
+
+    private string Describe() =>
+        Type + (Members is null ? "" : $" {{{string.Join(", ", Members)}}}") + (Detail is null ? "" : $" ({Detail})");
+
+    private string? DescribeRole() => Role switch
+    {
+        PropertyRole.Calculated => "calculated",
+        PropertyRole.GetOnly => "without a setter",
+        PropertyRole.SetOnly => "never written",
+        _ => IsStored ? "stored" : null,
+    };
+}
