@@ -6,6 +6,16 @@ namespace Synod.Samples.Tickets.Second;
 // Customer has become Email, and Price is new. The first version keeps a price when it sells a seat.
 internal sealed record Seat(string Email, DateTimeOffset? HeldUntil = null, string? Code = null, decimal Price = 25);
 
+internal readonly record struct VoucherId(long Number);
+
+// Only its method changes the balance.
+internal sealed class Voucher
+{
+    public decimal Balance { get; private set; }
+
+    public decimal Add(ushort amount) => Balance += amount;
+}
+
 internal sealed class BoxOffice() : TypedStateMachine(SecondJson.Default)
 {
     // The rows have Customer until all instances run this version.
@@ -14,6 +24,7 @@ internal sealed class BoxOffice() : TypedStateMachine(SecondJson.Default)
     public TableIndex<Seat> ByCode => Seats.UniqueIndex(nameof(Seat.Code));
     public TableIndex<Seat> ByPrice => Seats.Index(nameof(Seat.Price));
     public TableIndex<Seat> Holds => Seats.ExpiryIndex(nameof(Seat.HeldUntil));
+    public Table<VoucherId, Voucher> Vouchers => Table<VoucherId, Voucher>("vouchers");
 }
 
 // The later seats of a show cost more. Commands for other shows do not conflict with that count.
@@ -33,6 +44,16 @@ internal sealed record Purchase(string Key, string Email) : ICommand<BoxOffice, 
             : null;
 }
 
+internal sealed record TopUp(VoucherId Id, ushort Amount) : ICommand<BoxOffice, decimal>
+{
+    public decimal Apply(BoxOffice state)
+    {
+        state.Vouchers.TryAdd(Id, new Voucher());
+        return state.Vouchers[Id].Add(Amount);
+    }
+}
+
+[JsonSerializable(typeof(TopUp)), JsonSerializable(typeof(Voucher)), JsonSerializable(typeof(RangePage<Seat>))]
 [JsonSerializable(typeof(Hold)), JsonSerializable(typeof(Purchase)), JsonSerializable(typeof(Seat))]
 [JsonSerializable(typeof(string[])), JsonSerializable(typeof(bool))]
 internal sealed partial class SecondJson : JsonSerializerContext;

@@ -36,6 +36,20 @@ internal static class Routes
             office.ReadAsync(state => state.ByEmail.Find(customer).Keys.ToArray()));
         app.MapGet("/dearest", () =>
             office.ReadAsync(state => state.ByPrice.Range(null, null).Descending().Keys.Take(10).ToArray()));
+        // Many seats have the same price. The next of an answer is the cursor for the following page.
+        app.MapGet("/seats", async (string? cursor) =>
+        {
+            try
+            {
+                return Results.Ok(await office.ReadAsync(state => state.ByPrice.Range(null, null).Page(20, cursor)));
+            }
+            catch (ArgumentException e)
+            {
+                return Results.Text(e.Message, statusCode: StatusCodes.Status400BadRequest);
+            }
+        });
+        app.MapPost("/vouchers/{number}", (long number, ushort amount) =>
+            office.ExecuteAsync(new TopUp(new VoucherId(number), amount)));
         // The door admits guests also while this instance is cut off.
         app.MapGet("/codes/{code}", (string code) =>
             office.ReadLocalAsync(state => state.ByCode.Find(code).Keys.ToArray()));

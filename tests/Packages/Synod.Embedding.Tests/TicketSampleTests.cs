@@ -48,6 +48,9 @@ public sealed class TicketSampleTests
         Assert.Equal("""["hamlet/A2","hamlet/A1"]""", await http.GetStringAsync($"{next}/dearest"));
         Assert.Equal("""["hamlet/A1","hamlet/A2"]""", await http.GetStringAsync($"{next}/customers/ann"));
         Assert.Equal("""["hamlet/A2"]""", await http.GetStringAsync($"{old}/codes/{code}"));
+        Assert.StartsWith("""{"rows":[{"key":"hamlet/A1",""", await http.GetStringAsync($"{next}/seats"));
+        await PostAsync($"{next}/vouchers/7?amount=20");
+        Assert.Equal("25", await PostAsync($"{next}/vouchers/7?amount=5"));
         foreach (var line in new[] { "data: hamlet/A1 held", "", "data: hamlet/A2 held", "", "data: hamlet/A2 sold" })
         {
             Assert.Equal(line, await live.ReadLineAsync(Waiting.Deadline));

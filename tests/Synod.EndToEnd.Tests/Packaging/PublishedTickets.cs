@@ -34,6 +34,8 @@ internal static class PublishedTickets
             Assert.Equal("true", await send("POST", "shows/hamlet/A2/hold?customer=ann", ""));
             Assert.Equal("""["hamlet/A2","hamlet/A1"]""", await send("GET", "dearest", ""));
             Assert.Equal("""["hamlet/A1"]""", await send("GET", $"codes/{code}", ""));
+            Assert.Equal("20", await send("POST", "vouchers/7?amount=20", ""));
+            Assert.Equal("25", await send("POST", "vouchers/7?amount=5", ""));
         });
     }
 }
