@@ -1,15 +1,13 @@
-using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Orleans.Hosting;
-using Synod.Client;
 
 namespace Synod.Samples.Orleans;
 
-/// <summary>One silo, which is also a member of the cluster that has the list of silos.</summary>
+/// <summary>One silo, which is also a member of the cluster that stores silos, grains and reminders.</summary>
 internal static class CounterSilo
 {
     public static async Task RunAsync(int number, int silos, string directory, int port)
@@ -28,9 +26,21 @@ internal static class CounterSilo
         });
         builder.UseOrleans(silo => silo
             .UseSynodClustering()
+            .AddSynodGrainStorageAsDefault()
+            .UseSynodReminderService()
             .ConfigureEndpoints(IPAddress.Loopback, siloPort: port + 20 + number, gatewayPort: port + 30 + number)
-            .Configure<ClusterMembershipOptions>(
-                static options => options.ProbeTimeout = TimeSpan.FromSeconds(1))); // To notice dead silos sooner.
+            .Configure<ReminderOptions>(static options =>
+            {
+                options.MinimumReminderPeriod = Counter.Period;
+                // A reminder that is registered while silos join can wait for this period, by default five minutes.
+                options.RefreshReminderListPeriod = TimeSpan.FromSeconds(10);
+            })
+            .Configure<ClusterMembershipOptions>(static options =>
+            {
+                // The silos notice dead and new ones sooner than by default.
+                options.ProbeTimeout = TimeSpan.FromSeconds(2);
+                options.TableRefreshTimeout = TimeSpan.FromSeconds(5);
+            }));
         using var host = builder.Build();
         await host.StartAsync();
         Console.WriteLine("ready");
@@ -40,24 +50,4 @@ internal static class CounterSilo
 
     /// <summary>Where a silo's member serves the Orleans client, which asks it for the list of silos.</summary>
     public static string ClientUrlOf(int number, int port) => $"http://127.0.0.1:{port + 10 + number}";
-}
-
-/// <summary>A counter that moves to another silo when its silo dies.</summary>
-public interface ICounter : IGrainWithStringKey
-{
-    /// <summary>Adds 1. Returns the total and the process of the silo.</summary>
-    Task<(long Total, int ProcessId)> AddAsync();
-}
-
-/// <summary>Keeps its total in the cluster's keys, because the memory of a silo dies with it.</summary>
-internal sealed class Counter(IKeys keys) : Grain, ICounter
-{
-    public async Task<(long Total, int ProcessId)> AddAsync()
-    {
-        var key = $"counters/{this.GetPrimaryKeyString()}";
-        var last = await keys.GetAsync(key);
-        var total = 1 + (last is null ? 0 : long.Parse(last.Value.ToString(), CultureInfo.InvariantCulture));
-        (await keys.CompareAndSetAsync(key, last?.Revision ?? 0, $"{total}")).EnsureDone();
-        return (total, Environment.ProcessId);
-    }
 }

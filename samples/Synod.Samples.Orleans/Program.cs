@@ -1,8 +1,9 @@
-// Three silos of Orleans, each a process of its own. They are the members of a Synod cluster too, so they find each
-// other without a database. A client counts with a grain, kills the silo on which the grain lives, and counts on.
+// Three silos of Orleans, each a process of its own. They are the members of a Synod cluster too, so they need no
+// database. A client counts visits with grains, kills a silo, and then replaces each silo in turn, as a deployment
+// does. The grains keep their state and their reminders.
 //
-// The silo and the grain are in CounterSilo.cs. This file starts the processes; with the arguments "silo NUMBER
-// DIRECTORY PORT" it is one of them.
+// The silo is in CounterSilo.cs, and the grain in Counter.cs. This file starts the processes; with the arguments
+// "silo NUMBER DIRECTORY PORT" it is one of them.
 using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,6 +14,7 @@ using Orleans.Hosting;
 using Synod.Samples.Orleans;
 
 const int Silos = 3;
+const int Grains = 12;
 
 if (args is ["silo", var number, var directory, var firstPort])
 {
@@ -24,14 +26,7 @@ if (args is ["silo", var number, var directory, var firstPort])
 
 var data = Directory.CreateTempSubdirectory("synod-orleans-").FullName;
 var port = args.Length > 0 ? int.Parse(args[0], CultureInfo.InvariantCulture) : 21100;
-var silos = Enumerable.Range(1, Silos).Select(Start).ToList();
-foreach (var silo in silos)
-{
-    if (await silo.StandardOutput.ReadLineAsync() is not "ready")
-    {
-        throw new InvalidOperationException("a silo has not started");
-    }
-}
+var silos = await Task.WhenAll(Enumerable.Range(1, Silos).Select(StartAsync));
 
 var builder = Host.CreateApplicationBuilder();
 builder.Logging.SetMinimumLevel(LogLevel.Critical);
@@ -43,14 +38,24 @@ builder.UseOrleansClient(static client => client
 using (var client = builder.Build())
 {
     await client.StartAsync();
-    var counter = client.Services.GetRequiredService<IClusterClient>().GetGrain<ICounter>("visits");
-    await counter.AddAsync();
-    var (before, home) = await counter.AddAsync();
-    var victim = silos.FindIndex(silo => silo.Id == home);
-    Console.WriteLine($"{before} visits, counted by silo {victim + 1}; killing it");
+    var grains = client.Services.GetRequiredService<IClusterClient>();
+    var counters = Enumerable.Range(1, Grains).Select(page => grains.GetGrain<ICounter>($"page {page}")).ToList();
+    await Task.WhenAll(counters.Select(counter => RepeatAsync(counter.StartReminderAsync)));
+    var home = (await VisitAsync(counters, "at the start"))[0].ProcessId;
+
+    var victim = Array.FindIndex(silos, silo => silo.Id == home);
     silos[victim].Kill();
-    var (after, heir) = await AddAsync(counter);
-    Console.WriteLine($"{after} visits, counted by silo {silos.FindIndex(silo => silo.Id == heir) + 1}");
+    await silos[victim].WaitForExitAsync();
+    await VisitAsync(counters, "after a silo was killed");
+    silos[victim] = await StartAsync(victim + 1);
+
+    for (var silo = 1; silo <= Silos; silo++)
+    {
+        silos[silo - 1].StandardInput.Close();
+        await silos[silo - 1].WaitForExitAsync();
+        silos[silo - 1] = await StartAsync(silo);
+        await VisitAsync(counters, $"after silo {silo} was replaced");
+    }
     await client.StopAsync();
 }
 
@@ -65,25 +70,49 @@ foreach (var silo in silos)
 Directory.Delete(data, recursive: true);
 return 0;
 
-// A call to a dead silo has no answer, and fails when its time is over.
-static async Task<(long Total, int ProcessId)> AddAsync(ICounter counter)
+// Visits each grain, and waits until its reminder has fired once more.
+static async Task<Tally[]> VisitAsync(List<ICounter> counters, string occasion)
 {
-    while (true)
+    var tallies = await Task.WhenAll(counters.Select(async counter =>
+    {
+        var before = await RepeatAsync(() => counter.VisitAsync(occasion));
+        return await RepeatAsync(counter.ReadAsync, until: tally => tally.Ticks > before.Ticks);
+    }));
+    Console.WriteLine($"{occasion}: {tallies.Sum(tally => tally.Visits)} visits, and each reminder has fired");
+    return tallies;
+}
+
+// A call to a dead silo has no answer, and fails when its time is over.
+static async Task<Tally> RepeatAsync(Func<Task<Tally>> call, Func<Tally, bool>? until = null)
+{
+    Exception? failure = null;
+    for (var waited = Stopwatch.StartNew(); waited.Elapsed < TimeSpan.FromMinutes(3); await Task.Delay(250))
     {
         try
         {
-            return await counter.AddAsync();
+            var tally = await call();
+            if (until is null || until(tally))
+            {
+                return tally;
+            }
         }
         catch (Exception e) when (e is TimeoutException or OrleansException)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(100));
+            failure = e;
         }
     }
+    throw new TimeoutException("a grain does not answer, or its reminder does not fire", failure);
 }
 
-Process Start(int silo) => Process.Start(new ProcessStartInfo(Environment.ProcessPath!)
+async Task<Process> StartAsync(int silo)
 {
-    ArgumentList = { "silo", $"{silo}", data, $"{port}" },
-    RedirectStandardInput = true, // Its end stops the silo, also if this process is killed.
-    RedirectStandardOutput = true,
-})!;
+    var process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!)
+    {
+        ArgumentList = { "silo", $"{silo}", data, $"{port}" },
+        RedirectStandardInput = true, // Its end stops the silo, also if this process is killed.
+        RedirectStandardOutput = true,
+    })!;
+    return await process.StandardOutput.ReadLineAsync() is "ready"
+        ? process
+        : throw new InvalidOperationException($"silo {silo} has not started");
+}

@@ -29,13 +29,15 @@ public sealed class NodeSampleTests
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task A_grain_of_Orleans_goes_on_after_its_silo_was_killed()
-    {
-        var lines = await RunAsync("Synod.Samples.Orleans");
-        Assert.Matches("^2 visits, counted by silo [123]; killing it$", lines[0]);
-        Assert.Matches("^[3-9] visits, counted by silo [123]$", lines[1]);
-        Assert.NotEqual(lines[0].Split(" silo ")[1][0], lines[1].Split(" silo ")[1][0]);
-    }
+    public async Task Three_silos_keep_grains_and_reminders_through_a_kill_and_a_rolling_deployment() => Assert.Equal(
+        [
+            "at the start: 12 visits, and each reminder has fired",
+            "after a silo was killed: 24 visits, and each reminder has fired",
+            "after silo 1 was replaced: 36 visits, and each reminder has fired",
+            "after silo 2 was replaced: 48 visits, and each reminder has fired",
+            "after silo 3 was replaced: 60 visits, and each reminder has fired",
+        ],
+        await RunAsync("Synod.Samples.Orleans"));
 
     private static async Task<string[]> RunAsync(string sample)
     {

@@ -1,9 +1,7 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Hosting;
 using Orleans.Providers;
-using Synod.Client;
 using Synod.Orleans;
 
 // Orleans looks for providers in such assemblies.
@@ -21,27 +19,13 @@ internal sealed class ClusteringProvider : IProviderBuilder<ISiloBuilder>, IProv
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        AddClient(builder.Services, builder.Configuration, configurationSection);
+        ConfiguredClient.Add(builder.Services, builder.Configuration, configurationSection);
         builder.UseSynodClustering();
     }
 
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        AddClient(builder.Services, builder.Configuration, configurationSection);
+        ConfiguredClient.Add(builder.Services, builder.Configuration, configurationSection);
         builder.UseSynodClustering();
-    }
-
-    /// <summary>Adds a client for the connection string, unless the application has a client or a node.</summary>
-    private static void AddClient(
-        IServiceCollection services, IConfiguration configuration, IConfigurationSection clustering)
-    {
-        var connection = clustering["ConnectionString"]
-            ?? ((clustering["ConnectionName"] ?? clustering["ServiceKey"]) is { } name
-                ? configuration.GetConnectionString(name)
-                : null);
-        if (connection is not null && services.All(static service => service.ServiceType != typeof(SynodClient)))
-        {
-            services.AddSynodClient(connection);
-        }
     }
 }

@@ -5,6 +5,7 @@ using Orleans;
 using Orleans.Hosting;
 using Orleans.Messaging;
 using Orleans.Runtime;
+using Orleans.Storage;
 using Synod.Client;
 
 namespace Synod.Orleans.Tests;
@@ -61,6 +62,24 @@ public sealed class HostingTests
         using var host = builder.Build();
         Assert.IsType<GatewayList>(host.Services.GetRequiredService<IGatewayListProvider>());
         Assert.NotNull(host.Services.GetRequiredService<SynodClient>());
+    }
+
+    [Fact]
+    public void The_configuration_can_turn_on_storage_and_reminders_of_one_cluster()
+    {
+        string[] settings =
+        [
+            "--Orleans:Clustering:ProviderType=Synod", "--Orleans:Endpoints:AdvertisedIPAddress=127.0.0.1",
+            "--Orleans:GrainStorage:carts:ProviderType=Synod", "--Orleans:GrainStorage:carts:ServiceKey=synod",
+            "--Orleans:Reminders:ProviderType=Synod", "--ConnectionStrings:synod=http://127.0.0.1:1",
+        ];
+        using var host = Host.CreateApplicationBuilder(settings).UseOrleans().Build();
+        Assert.IsType<GrainStorage>(host.Services.GetRequiredKeyedService<IGrainStorage>("carts"));
+        Assert.IsType<ReminderTable>(host.Services.GetRequiredService<IReminderTable>());
+
+        var two = Host.CreateApplicationBuilder(
+            [.. settings, "--Orleans:Reminders:ConnectionString=http://127.0.0.1:2"]);
+        Assert.Contains("different servers", Assert.Throws<InvalidOperationException>(() => two.UseOrleans()).Message);
     }
 
     [Fact]

@@ -1,0 +1,63 @@
+using Synod.Client;
+
+namespace Synod.Orleans.Tests;
+
+/// <summary>Real keys behind a network that loses answers and delays requests.</summary>
+internal sealed class FaultyKeys(IKeys real) : IKeys
+{
+    private readonly List<Func<Task>> _sent = [];
+
+    /// <summary>What happens to the next conditional writes, which get no answer. Null lets one pass.</summary>
+    public Queue<Func<Func<Task>, Task>?> Faults { get; } = [];
+
+    public int FailingLists { get; set; }
+
+    public static Task LoseAnswer(Func<Task> send) => send();
+
+    public static Task Delay(Func<Task> _) => Task.CompletedTask;
+
+    /// <summary>Delivers a late copy of every conditional write so far.</summary>
+    public async Task DeliverCopiesAsync()
+    {
+        foreach (var send in _sent)
+        {
+            await send();
+        }
+    }
+
+    public async Task<ChangeResult> CompareAndSetAsync(
+        string key, long expectedRevision, StoredValue value, CancellationToken cancellationToken)
+    {
+        var send = () => real.CompareAndSetAsync(key, expectedRevision, value, cancellationToken);
+        _sent.Add(send);
+        if (!Faults.TryDequeue(out var fault) || fault is null)
+        {
+            return await send();
+        }
+        await fault(send);
+        return new OutcomeUnknown("no answer");
+    }
+
+    public Task<KeySnapshot> ListAsync(KeyRange range, CancellationToken cancellationToken) => FailingLists-- > 0
+        ? throw new SynodException("required revision has been compacted")
+        : real.ListAsync(range, cancellationToken);
+
+    public Task<KeyEntry?> GetAsync(string key, CancellationToken cancellationToken) =>
+        real.GetAsync(key, cancellationToken);
+
+    public Task<ChangeResult> CommitAsync(KeyTransaction transaction, CancellationToken cancellationToken) =>
+        real.CommitAsync(transaction, cancellationToken);
+
+    public Task<ChangeResult> DeleteAsync(KeyRange range, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
+    public Task<ChangeResult> PutAsync(string key, StoredValue value, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
+    public Task<ChangeResult> PutAsync(
+        string key, StoredValue value, ILease lease, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
+    public IAsyncEnumerable<KeyChange> WatchAsync(
+        KeyRange range, long fromRevision, CancellationToken cancellationToken) => throw new NotSupportedException();
+}
