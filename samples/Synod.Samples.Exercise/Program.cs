@@ -1,0 +1,9 @@
+// An exercise: correct YourRoles.cs until the explorer finds no counter-example. See docs/paxos-library.md.
+using Synod.Samples.Exercise;
+
+if (args is not ([] or ["--solution"]))
+{
+    Console.Error.WriteLine("Without arguments, this checks YourRoles.cs. With --solution, it checks Solution.cs.");
+    return 2;
+}
+return Examination.Run(args is [] ? new YourRoles() : new Solution(), Console.Out) ? 0 : 1;

@@ -1,0 +1,108 @@
+// One of three processes that agree on a value over UDP. Kill any of them at any time, and start it again with
+// another value: all of them always print the same one. See docs/paxos-library.md.
+using System.Net;
+using System.Net.Sockets;
+using Synod.Paxos;
+using Synod.Paxos.Essential;
+using Synod.Storage.Disks;
+using Synod.Storage.Durable;
+using MemberState = Synod.Paxos.Practical.MemberState;
+using Nack = Synod.Paxos.Practical.Nack;
+
+const int ValueLengthMax = 1000; // A message must fit into a datagram.
+
+if (args is not ["1" or "2" or "3", { Length: <= ValueLengthMax } wish, ..]
+    || !int.TryParse(args.ElementAtOrDefault(2) ?? "21200", out var port) || port is < 0 or > IPEndPoint.MaxPort - 3)
+{
+    Console.Error.WriteLine($"arguments: 1|2|3 VALUE [PORT], with a value of at most {ValueLengthMax} characters");
+    return 2;
+}
+var cluster = Configuration.OfMajority(3);
+var self = cluster.Voters[args[0][0] - '1'];
+
+// The store has two files, so a crash during a write leaves the previous state.
+using var directory = new LockedDirectory(Directory.CreateDirectory($"paxos-{self}.synod").FullName);
+using var disk = directory.OpenDisk();
+var store = new AlternatingStore(disk, "member");
+var durable = store.State is { } saved ? PaxosCodec.Decode<MemberState>(saved.ToArray()) : default;
+
+var acceptor = new Acceptor(self, durable.Acceptor);
+var proposer = new Proposer(self, Configuration.FirstIncarnation, cluster, durable.Mark);
+var learner = new Learner(cluster);
+var rival = Ballot.None;
+proposer.Propose(Value.FromText(wish));
+
+using var socket = new UdpClient(AddressOf(self));
+while (true)
+{
+    // Silence means that messages were lost. The wait is random, otherwise proposers could outbid each other forever.
+    if (socket.Client.Poll(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)), SelectMode.SelectRead))
+    {
+        Handle(Receive());
+    }
+    else if (learner.Chosen is null)
+    {
+        var begun = proposer.Prepare(above: rival);
+        Send(Save(durable with { Mark = begun.Record }, begun), cluster.Voters);
+    }
+}
+
+void Handle(object? message)
+{
+    switch (message)
+    {
+        case Prepare prepare when acceptor.Step(prepare) is { } promise:
+            Send(Save(durable with { Acceptor = promise.Record }, promise), prepare.Ballot.Node);
+            break;
+        case Prepare refused:
+            Send(new Nack(self, refused.Ballot, acceptor.State.Promised), refused.Ballot.Node);
+            break;
+        case Nack nack:
+            rival = Ballot.Max(rival, nack.Promised);
+            break;
+        case Promise promise when proposer.Step(promise) is { } accept:
+            Send(accept, cluster.Voters);
+            break;
+        case Accept accept when acceptor.Step(accept) is { } accepted:
+            Send(Save(durable with { Acceptor = accepted.Record }, accepted), cluster.Voters);
+            break;
+        case Accepted accepted when learner.Step(accepted) is { } chosen:
+            Console.WriteLine($"chosen: {chosen}");
+            break;
+    }
+}
+
+// A message leaves only after its record is on disk. Otherwise a restarted process could break its promise.
+TMessage Save<TRecord, TMessage>(MemberState state, AfterWrite<TRecord, TMessage> step)
+    where TRecord : struct, IRecord<TRecord>
+    where TMessage : struct
+{
+    store.Save(PaxosCodec.Encode(state), wait: () => Thread.Sleep(1));
+    durable = state;
+    Check.That(step.TryRelease(step.Record, out var message));
+    return message;
+}
+
+void Send(object message, params IEnumerable<NodeId> receivers)
+{
+    foreach (var receiver in receivers.Where(cluster.IsVoter))
+    {
+        socket.Send(PaxosCodec.Encode(message), AddressOf(receiver));
+    }
+}
+
+object? Receive()
+{
+    try
+    {
+        IPEndPoint? sender = null;
+        return PaxosCodec.Decode(socket.Receive(ref sender));
+    }
+    catch (Exception e) when (e is FormatException or SocketException) // Windows reports a dead peer here.
+    {
+        Console.Error.WriteLine($"a message is lost: {e.Message}");
+        return null;
+    }
+}
+
+IPEndPoint AddressOf(NodeId node) => new(IPAddress.Loopback, port + (int)node.Number);
