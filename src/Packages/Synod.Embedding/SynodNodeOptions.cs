@@ -163,7 +163,7 @@ public sealed class SynodNodeOptions
     internal TimeSpan? HeartbeatInterval { get; set; }
 
     /// <summary>The application's own source of addresses, or null.</summary>
-    internal Func<CancellationToken, Task<IEnumerable<EndPoint>>>? Source { get; private set; }
+    internal Func<CancellationToken, Task<IEnumerable<EndPoint>>>? Source { get; set; }
 
     internal bool Discovers => Source is not null || !string.IsNullOrWhiteSpace(Discover);
 

@@ -27,7 +27,7 @@ internal sealed class ConfigurationFollower(
         Task.WhenAll(Providers.Select(provider => FollowAsync(provider, stoppingToken)));
 
     /// <summary><c>AddConfiguration</c> nests providers, and so does a host with its own configuration.</summary>
-    private static IEnumerable<SynodConfigurationProvider> ProvidersOf(IConfiguration? root) =>
+    internal static IEnumerable<SynodConfigurationProvider> ProvidersOf(IConfiguration? root) =>
         ((root as IConfigurationRoot)?.Providers ?? []).SelectMany(static provider => provider switch
         {
             SynodConfigurationProvider own => [own],

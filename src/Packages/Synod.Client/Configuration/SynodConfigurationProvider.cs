@@ -13,6 +13,8 @@ namespace Synod.Client.Configuration;
 /// </summary>
 internal sealed class SynodConfigurationProvider(string prefix, string copyPath) : ConfigurationProvider
 {
+    private bool _usesCopy = true;
+
     /// <summary>The prefix of the keys.</summary>
     public string Prefix => prefix;
 
@@ -21,7 +23,7 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
 
     public override void Load()
     {
-        if (!HasValues && File.Exists(copyPath))
+        if (_usesCopy && !HasValues && File.Exists(copyPath))
         {
             try
             {
@@ -34,6 +36,17 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
             {
                 // Without a readable copy the values come later, as at the first start.
             }
+        }
+    }
+
+    /// <summary>Drops the values of the copy and leaves its file alone, because it is from another cluster.</summary>
+    public void StopUsingCopy()
+    {
+        if (_usesCopy)
+        {
+            _usesCopy = false;
+            HasValues = false;
+            Data.Clear();
         }
     }
 
@@ -55,7 +68,10 @@ internal sealed class SynodConfigurationProvider(string prefix, string copyPath)
         }
         try
         {
-            Save(data);
+            if (_usesCopy)
+            {
+                Save(data);
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
