@@ -11,7 +11,7 @@ not_packaging='FullyQualifiedName!~.Packaging.'
 
 # Without the solution this takes seconds; the build checks the other style rules.
 check_format() {
-  local folders=(src/ tools/ tests/ samples/ bench/)
+  local folders=(src/ tools/ tests/ samples/ templates/ bench/)
   dotnet_tool format whitespace . --folder --verify-no-changes --include "${folders[@]}" && return
   echo "These files are not formatted. To format them:"
   echo "  dotnet format whitespace . --folder --include ${folders[*]}"

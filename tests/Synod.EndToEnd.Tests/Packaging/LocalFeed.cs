@@ -43,6 +43,9 @@ internal sealed class LocalFeed : IDisposable
 
     public string Configuration => Path.Combine(Directory, "nuget.config");
 
+    private (string Name, string Value)[] Isolation =>
+        [("NUGET_PACKAGES", Path.Combine(Directory, "cache")), ("DOTNET_ROOT", DotnetRoot)];
+
     /// <summary>Packs a project into the folder and opens its package.</summary>
     public async Task<ZipArchive> PackAsync(string project, string id)
     {
@@ -54,13 +57,14 @@ internal sealed class LocalFeed : IDisposable
         return ZipFile.OpenRead(Assert.Single(System.IO.Directory.GetFiles(Packages, id + ".*.nupkg")));
     }
 
-    /// <summary>Packs all layers into the folder.</summary>
+    /// <summary>Packs all layers and the template into the folder.</summary>
     public async Task PackAllAsync()
     {
         var sources = Path.Combine(SynodExecutable.Root, "src");
         var projects = System.IO.Directory.GetFiles(sources, "*.csproj", SearchOption.AllDirectories)
             .Where(static project => Path.GetFileName(project) != "Synod.Server.csproj")
             .Append(Path.Combine(SynodExecutable.Root, "tools", "Synod.Simulation", "Synod.Simulation.csproj"))
+            .Append(Path.Combine(SynodExecutable.Root, "templates", "Synod.Templates.csproj"))
             .Select(static project => $"""  <Project Path="{project}" />""");
         var solution = Path.Combine(Directory, "packages.slnx");
         await File.WriteAllTextAsync(solution, $"<Solution>\n{string.Join('\n', projects)}\n</Solution>\n");
@@ -107,21 +111,24 @@ internal sealed class LocalFeed : IDisposable
         RunAsync(Path.Combine(DotnetRoot, "dotnet"), arguments);
 
     /// <summary>Runs a program that must succeed, and returns its output.</summary>
-    public Task<string> RunAsync(string program, params string[] arguments) =>
-        RunAsync(
-            program, [("NUGET_PACKAGES", Path.Combine(Directory, "cache")), ("DOTNET_ROOT", DotnetRoot)], arguments);
+    public Task<string> RunAsync(string program, params string[] arguments) => RunAsync(program, Isolation, arguments);
+
+    /// <summary>Starts <c>dotnet</c>. The caller reads its output, and ends it.</summary>
+    public Process StartDotnet(params string[] arguments) =>
+        Start(Path.Combine(DotnetRoot, "dotnet"), Isolation, arguments);
 
     public void Dispose() => System.IO.Directory.Delete(Directory, recursive: true);
 
     private string ProgramOf(string package) =>
         System.IO.Directory.CreateDirectory(Path.Combine(Directory, "program-" + package)).FullName;
 
-    private async Task<string> RunAsync(
+    private Process Start(
         string program, IReadOnlyList<(string Name, string Value)> variables, IReadOnlyList<string> arguments)
     {
         var start = new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = Directory,
+            RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
@@ -132,7 +139,14 @@ internal sealed class LocalFeed : IDisposable
         {
             start.Environment[name] = value;
         }
-        using var process = Process.Start(start)!;
+        return Process.Start(start)!;
+    }
+
+    private async Task<string> RunAsync(
+        string program, IReadOnlyList<(string Name, string Value)> variables, IReadOnlyList<string> arguments)
+    {
+        using var process = Start(program, variables, arguments);
+        process.StandardInput.Close();
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
         using var deadline = new CancellationTokenSource(Deadline);

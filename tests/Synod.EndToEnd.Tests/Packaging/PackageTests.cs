@@ -38,10 +38,15 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task The_libraries_install_from_a_local_folder_and_the_example_of_the_main_one_runs()
+    public async Task The_libraries_install_from_a_local_folder_and_the_main_example_and_the_template_run()
     {
         await _feed.PackAllAsync();
         Assert.Equal("hello\nlocked, with fencing token True", await RunExampleAsync("Synod"));
+
+        using var template = _feed.Open("Synod.Templates");
+        AssertMetadata(template, "Synod.Templates");
+        using var application = new TemplateApplication();
+        await application.CheckAsync(_feed);
     }
 
     [Fact]
