@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Synod.Simulator.Catalog;
+using Synod.Simulator.Growth;
 using Synod.Simulator.Soak;
 
 namespace Synod.Simulator;
@@ -10,7 +11,8 @@ internal static class Commands
 {
     public const string WorkerName = "worker";
 
-    public static RootCommand Root() => new("Runs the worlds of Synod's simulator.") { List(), Run(), Soak(), Work() };
+    public static RootCommand Root() =>
+        new("Runs the worlds of Synod's simulator.") { List(), Run(), Soak(), GrowthCommand.Create(), Work() };
 
     private static Command List()
     {

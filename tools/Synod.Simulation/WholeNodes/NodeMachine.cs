@@ -131,6 +131,8 @@ internal sealed class NodeMachine
         World.Scheduler.Say($"{this} {what}");
     }
 
+    public void KeepThreeCopies() => Placement = Placement with { Copies = ContentCopies.Three };
+
     public override string ToString() => $"{Settings?.Name} on m{Index + 1}";
 
     private void Boot() => Process ??= new NodeProcess(this);

@@ -103,7 +103,7 @@ internal sealed class NodeWorldOptions
     /// <summary>Whether the nodes run the tree of ZooKeeper clients too.</summary>
     public bool HasTree { get; init; }
 
-    public JournalOptions Journal { get; }
+    public JournalOptions Journal { get; set; }
 
     public SnapshotOptions Snapshots { get; }
 
@@ -119,11 +119,14 @@ internal sealed class NodeWorldOptions
     /// <summary>Interprets the changes of the registers. The clients of a world need the default.</summary>
     public IChangeFunction Function { get; init; } = new SwapFunction();
 
+    /// <summary>Replaces the code of the further groups. The clients of a world need the default.</summary>
+    public Func<SimulatedProcess, Hosting.GroupOptions>? OwnGroup { get; init; }
+
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
     public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>
         store == StoreName.Objects ? new BlobPlan(Blobs with { Placement = machine.Host.Placement })
         : store == StoreName.Registers ? new RegisterPlan(new() { Function = Function })
-        : new GroupPlan(new()
+        : new GroupPlan(OwnGroup?.Invoke(machine) ?? new()
         {
             Number = store.Number,
             Name = store.Text,

@@ -15,18 +15,17 @@ internal sealed class ProcessTime(IActorProcess process) : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var timer = new SingleTimer(process, () => callback(state));
+        var timer = new ProcessTimer(process, () => callback(state));
         timer.Change(dueTime, period);
         return timer;
     }
 
-    private sealed class SingleTimer(IActorProcess process, Action fire) : ITimer
+    private sealed class ProcessTimer(IActorProcess process, Action fire) : ITimer
     {
         private int _changes;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(period, TimeSpan.Zero);
             var change = ++_changes;
             if (dueTime != Timeout.InfiniteTimeSpan)
             {
@@ -34,6 +33,10 @@ internal sealed class ProcessTime(IActorProcess process) : TimeProvider
                 {
                     if (change == _changes)
                     {
+                        if (period > TimeSpan.Zero)
+                        {
+                            Change(period, period);
+                        }
                         fire();
                     }
                 });

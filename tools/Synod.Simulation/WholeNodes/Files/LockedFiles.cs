@@ -109,7 +109,12 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
 
         public long LengthOf(string name) => _atOnce.LengthOf(Open(name));
 
-        public int Read(string name, long offset, Span<byte> into) => _atOnce.Read(Open(name), offset, into);
+        public int Read(string name, long offset, Span<byte> into)
+        {
+            var count = _atOnce.Read(Open(name), offset, into);
+            _process.Host.Disk.ReadBytes += count;
+            return count;
+        }
 
         public bool? IsOnMedium(string name, long offset, ReadOnlySpan<byte> bytes) =>
             _process.Host.World.Options.IsWindows ? null : _atOnce.IsOnMedium(Open(name), offset, bytes);
@@ -121,6 +126,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
         public void Submit(in DiskRequest request)
         {
             _process.MayEnd();
+            _process.Host.Disk.WrittenBytes += request.Bytes.Length;
             Close(request.Name);
             _owner = _process.CurrentActor;
             (_process.Blocks(request.Operation) ? _atOnce : _timed).Submit(request);

@@ -31,6 +31,11 @@ internal sealed class NodeDisk(Chance chance)
 
     public long UsedBytes => Root.Bytes;
 
+    public long ReadBytes { get; set; }
+
+    /// <summary>The bytes that processes have written, without the zeros of a new file.</summary>
+    public long WrittenBytes { get; set; }
+
     private SimulatedDirectory Root { get; init; } = new(new SimulatedMedium(chance.Next));
 
     /// <summary>The journal and the snapshots of a store that has run.</summary>

@@ -43,7 +43,7 @@ internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IF
 
     public long CapacityOf(string directory) => disk.CapacityBytes;
 
-    public IOpenFile? TryOpen(string path) => EntryAt(path) is FileImage file ? new OpenFile(file) : null;
+    public IOpenFile? TryOpen(string path) => EntryAt(path) is FileImage file ? new OpenFile(file, disk) : null;
 
     public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts)
     {
@@ -52,6 +52,7 @@ internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IF
         {
             part.Span.CopyTo(content.Take(part.Length));
         }
+        disk.WrittenBytes += content.Length;
         Change(At(path, disk.HasRoomFor(content.Length)
             ? new FileImage(content.Span.ToArray())
             : throw new IOException($"no space is left for {path}")));
@@ -108,12 +109,13 @@ internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IF
 
     private SimulatedDirectory Require(string path) => disk.Find(path) ?? throw new DirectoryNotFoundException(path);
 
-    private sealed class OpenFile(FileImage file) : IOpenFile
+    private sealed class OpenFile(FileImage file, NodeDisk disk) : IOpenFile
     {
         public long Length => file.Length;
 
         public void Read(long offset, Span<byte> into)
         {
+            disk.ReadBytes += into.Length;
             if (file.Read(offset, into) < into.Length)
             {
                 throw new EndOfStreamException();
