@@ -10,19 +10,23 @@ namespace Synod.Api.Console;
 /// <summary>Decides which requests get data. Tokens never come in a cookie, which prevents CSRF.</summary>
 internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string> originsAllowed)
 {
-    /// <summary>Answers a request with an error, or serves it.</summary>
-    public async Task ServeAsync(HttpContext http, bool needsRoot, Func<AuditClient, Task> serve)
+    /// <summary>The commands send it. A page cannot, because browsers reserve the names that begin with Sec-.</summary>
+    private const string CommandHeader = "Sec-Synod-Command";
+
+    private enum Need
     {
-        var (caller, refusal) = await AdmitAsync(http, needsRoot).ConfigureAwait(false);
-        var client = clients.LoginOf(http).Audit with { User = caller.Name };
-        if (refusal?.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
-        {
-            // A search for the action of a copy must find the refused attempts too.
-            var path = http.Request.Path.Value;
-            client.Denied(path == "/backup" ? "backup" : http.Request.Method, AuditObject.Of("page", path));
-        }
-        await (refusal is var (status, why) ? Answers.Error(http, status, why) : serve(client)).ConfigureAwait(false);
+        User,
+        Permissions,
+        Root,
     }
+
+    /// <summary>Answers a request with an error, or serves it.</summary>
+    public Task ServeAsync(HttpContext http, bool needsRoot, Func<AuditClient, Task> serve) =>
+        ServeAsync(http, needsRoot ? Need.Root : Need.User, (client, _) => serve(client));
+
+    /// <summary>Like the other one, for a request that checks the permissions of its caller itself.</summary>
+    public Task ServeAsync(HttpContext http, Func<AuditClient, Caller, Task> serve) =>
+        ServeAsync(http, Need.Permissions, serve);
 
     public async ValueTask<bool> IsUserAsync(HttpContext http)
     {
@@ -30,9 +34,23 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
         return clients.Authenticator!.Access.RightsOf(caller).IsUser;
     }
 
-    private async Task<(Caller Caller, (int Status, string Why)? Refusal)> AdmitAsync(HttpContext http, bool needsRoot)
+    private async Task ServeAsync(HttpContext http, Need need, Func<AuditClient, Caller, Task> serve)
     {
-        if (await RefusalOfAnyCallerAsync(http, needsRoot).ConfigureAwait(false) is { } refusal)
+        var (caller, refusal) = await AdmitAsync(http, need).ConfigureAwait(false);
+        var client = clients.LoginOf(http).Audit with { User = caller.Name };
+        if (refusal?.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
+        {
+            // A search for the action of a copy must find the refused attempts too.
+            var path = http.Request.Path.Value;
+            client.Denied(path == "/backup" ? "backup" : http.Request.Method, AuditObject.Of("page", path));
+        }
+        await (refusal is var (status, why) ? Answers.Error(http, status, why) : serve(client, caller))
+            .ConfigureAwait(false);
+    }
+
+    private async Task<(Caller Caller, (int Status, string Why)? Refusal)> AdmitAsync(HttpContext http, Need need)
+    {
+        if (await RefusalOfAnyCallerAsync(http, need).ConfigureAwait(false) is { } refusal)
         {
             return (ClientLogin.CallerOf(http.Features), refusal);
         }
@@ -40,12 +58,13 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
         return (caller, clients.Authenticator!.Access.RightsOf(caller) switch
         {
             { IsUser: false } => (StatusCodes.Status401Unauthorized, "Log in first."),
-            { IsRoot: false } when needsRoot => (StatusCodes.Status403Forbidden, "This page needs the role root."),
+            { IsRoot: false } when need == Need.Root =>
+                (StatusCodes.Status403Forbidden, "This page needs the role root."),
             _ => null,
         });
     }
 
-    private async Task<(int Status, string Why)?> RefusalOfAnyCallerAsync(HttpContext http, bool needsRoot)
+    private async Task<(int Status, string Why)?> RefusalOfAnyCallerAsync(HttpContext http, Need need)
     {
         if (!IsHostKnown(http.Request))
         {
@@ -59,7 +78,7 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
             return (StatusCodes.Status403Forbidden, "Pages of other origins cannot use the console.");
         }
         // Registers and objects do not depend on the log of the store, whose users can be outdated after a start.
-        if (needsRoot && await clients.LoginOf(http).CatchUpAsync().ConfigureAwait(false) is not null)
+        if (need != Need.User && await clients.LoginOf(http).CatchUpAsync().ConfigureAwait(false) is not null)
         {
             return (StatusCodes.Status503ServiceUnavailable, "The node cannot check rights until it has a leader.");
         }
@@ -69,6 +88,7 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
     // Kestrel does not know of the node's own TLS, so HttpRequest.IsHttps says nothing about it.
     private bool IsHostKnown(HttpRequest request) =>
         DnsRebinding.IsImpossible(request.Host.Host, request.HttpContext.Features.Get<TlsConnection>() is not null)
+        || request.Headers.ContainsKey(CommandHeader)
         || originsAllowed.Any(origin => origin == "*" || (Uri.TryCreate(origin, UriKind.Absolute, out var url)
             && string.Equals(url.Host, request.Host.Host, StringComparison.OrdinalIgnoreCase)));
 }

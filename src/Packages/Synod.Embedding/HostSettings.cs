@@ -54,7 +54,9 @@ internal static class HostSettings
                 ? UserPath.Resolve(path)
                 : DeploymentRules.DefaultDirectoryOf(options.Name),
             ListenClientUrls = clients,
-            AdvertiseClientUrls = clients,
+            // With a wildcard, synod status would ask its own machine for each member. Discovery finds the host later.
+            AdvertiseClientUrls = options.Discovers ? clients
+                : [.. clients.Select(each => each.IsWildcard ? each with { Host = self.PeerUrl.Host } : each)],
             ListenPeerUrl = listen,
             ClientTls = tls,
             PeerTls = tls,

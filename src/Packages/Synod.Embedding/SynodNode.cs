@@ -38,6 +38,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         _options = options;
         _loggers = new AdaptedLoggers(loggers ?? NullLoggerFactory.Instance) { TextOf = ApplicationWording.Of };
         States = new TypedStates(this, _loggers.CreateLogger("Synod.State"));
+        Console = new ApplicationConsole(this);
         Client = new SynodClient(new SynodClientOptions
         {
             Endpoints = "http://node",
@@ -98,7 +99,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
 
     internal TypedStates States { get; }
 
-    internal ApplicationConsole Console { get; } = new();
+    internal ApplicationConsole Console { get; }
 
     internal NodeHost? Host => _host;
 

@@ -84,10 +84,23 @@ public sealed class SynodNodeOptions
     public string? ListenUrl { get; set; }
 
     /// <summary>
-    /// Where this node serves other processes, for example <c>http://127.0.0.1:2379</c>: <c>synod status</c>, and every
-    /// client of etcd. By default only this process uses it.
+    /// Where this node serves other processes, for example <c>http://127.0.0.1:2379</c>: <c>synod status</c>,
+    /// <c>check</c>, <c>backup</c> and <c>rows</c>, and every client of etcd. Until the cluster has users, each client
+    /// of this address can read all data. By default only this process uses the node.
     /// </summary>
     public string? ClientUrl { get; set; }
+
+    /// <summary>
+    /// Whether <c>synod rows</c> and the console may change rows through this instance. The command also needs a user
+    /// with the permission, and the console needs <see cref="RowEditPolicy"/>.
+    /// </summary>
+    public bool AllowRowEdits { get; set; }
+
+    /// <summary>
+    /// With <see cref="AllowRowEdits"/>: the name of the application's authorization policy whose users may change
+    /// rows in the console. Without it, the console only shows them.
+    /// </summary>
+    public string? RowEditPolicy { get; set; }
 
     /// <summary>
     /// A directory of <c>synod certs</c> with <c>ca.crt</c>, <c>ca.crl</c>, <c>NAME.crt</c> and <c>NAME.key</c>. URLs

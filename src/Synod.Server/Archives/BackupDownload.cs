@@ -62,7 +62,8 @@ internal static class BackupDownload
         }
         if (response.StatusCode == HttpStatusCode.NotFound)
         {
-            return "this server cannot write a backup. Use a client port of a server after 0.1.0";
+            return "this address serves no backups. Use the client port of a server, or the ClientUrl of an "
+                + "application. With the package Synod 0.3.0 or older, call SynodNode.BackupAsync instead";
         }
         try
         {

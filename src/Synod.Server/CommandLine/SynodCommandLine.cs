@@ -108,6 +108,7 @@ internal static class SynodCommandLine
         root.Add(SnapshotCommand.Build());
         root.Add(RecoverCommand.Build());
         root.Add(RegisterCommand.Build());
+        root.Add(RowsCommand.Build());
         root.Add(ObjectsCommand.Build());
         root.Add(ZooKeeperCommand.Build());
         root.Add(KeysCommand.Build());

@@ -23,7 +23,8 @@ internal static class BackupCommands
           synod backup verify monday.backup
 
         The file has keys, leases, users, Redis keys, ZODB databases and S3 objects, in clear text.
-        synod restore creates a cluster from it.
+        synod restore creates a cluster from it. For an application with an embedded node, the endpoint is its
+        ClientUrl, and the file has its state machines.
         """;
 
     private const string RestoreExamples = """

@@ -221,13 +221,7 @@ internal static class ClientCommands
         string? whichEndpoints = null)
     {
         var endpoints = whichEndpoints is null ? EndpointsOption() : EndpointsOption(whichEndpoints);
-        var timeout = new Option<double>("--timeout")
-        {
-            Description = "Seconds to wait for the answer of one endpoint.",
-            HelpName = "seconds",
-            DefaultValueFactory = _ => TimeoutSecondsDefault,
-        };
-        Bound(timeout, value => value is > 0 and <= 3600, "must be above 0 and at most 3600 seconds");
+        var timeout = TimeoutOption(TimeoutSecondsDefault);
         command.Add(endpoints);
         command.Add(timeout);
         var credentials = new CredentialOptions(command);
@@ -241,6 +235,19 @@ internal static class ClientCommands
             };
             return action(parsed, actions, cancellation);
         });
+    }
+
+    /// <summary>The option <c>--timeout</c>.</summary>
+    public static Option<double> TimeoutOption(double secondsDefault)
+    {
+        var timeout = new Option<double>("--timeout")
+        {
+            Description = "Seconds to wait for the answer of one endpoint.",
+            HelpName = "seconds",
+            DefaultValueFactory = _ => secondsDefault,
+        };
+        Bound(timeout, value => value is > 0 and <= 3600, "must be above 0 and at most 3600 seconds");
+        return timeout;
     }
 
     private static Option<bool> Prefix() =>

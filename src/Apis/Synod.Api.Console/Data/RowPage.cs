@@ -6,7 +6,24 @@ using Synod.Engine;
 namespace Synod.Api.Console.Data;
 
 /// <summary>A table of a typed state.</summary>
-internal sealed record TableRow(string State, string Name, int Rows, long Bytes, IReadOnlyList<string> Indexes);
+internal sealed record TableRow(string State, string Name, int Rows, long Bytes, IReadOnlyList<string> Indexes)
+{
+    /// <summary>Roughly the bytes of its export.</summary>
+    internal long ExportBytes { get; private init; }
+
+    public static TableRow Of(string state, string name, StoredTable table) =>
+        new(state, name, table.Rows.Count, table.Bytes, [.. table.Indexes.Select(static i => Describe(i.Definition))])
+        {
+            ExportBytes = table.RowsBytes,
+        };
+
+    private static string Describe(IndexDefinition index) => index.Kind switch
+    {
+        IndexKind.Unique => $"{index.Properties} (unique)",
+        IndexKind.Expiry => $"{index.Properties} (expiry)",
+        _ => index.Properties,
+    };
+}
 
 /// <summary>A row of such a table. <see cref="Start"/> is the beginning of its JSON.</summary>
 internal sealed record ShownRow(string Key, string Start, int Bytes, ulong Revision);
@@ -31,9 +48,8 @@ internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<Sh
             select (State: each.Key, Name: table.Key, Content: table.Value);
         if (name.Length == 0)
         {
-            var listed = tables.Take(TablesMax).Select(static table => new TableRow(
-                table.State, table.Name, table.Content.Rows.Count, table.Content.Bytes,
-                [.. table.Content.Indexes.Select(static index => Describe(index.Definition))]));
+            var listed = tables.Take(TablesMax)
+                .Select(static table => TableRow.Of(table.State, table.Name, table.Content));
             return Answers.Json(http, new RowPage([.. listed], null, null));
         }
         if (tables.FirstOrDefault(table => table.State == state && table.Name == name).Content is not { } found)
@@ -46,11 +62,4 @@ internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<Sh
                 entry.Row.Json.Length, entry.Row.Stamp)).ToList();
         return Answers.Json(http, new RowPage(null, [.. page.Take(RowsMax)], page.ElementAtOrDefault(RowsMax)?.Key));
     }
-
-    private static string Describe(IndexDefinition index) => index.Kind switch
-    {
-        IndexKind.Unique => $"{index.Properties} (unique)",
-        IndexKind.Expiry => $"{index.Properties} (expiry)",
-        _ => index.Properties,
-    };
 }

@@ -90,14 +90,20 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     }
 
     /// <summary>
-    /// Requests a page that is not gRPC, with the login. The caller reads the body and disposes the response.
+    /// Requests a page that is not gRPC, with the login. With JSON it is a POST. The caller disposes the response.
     /// </summary>
-    public async Task<HttpResponseMessage> GetAsync(string path, CancellationToken cancellation)
+    public async Task<HttpResponseMessage> SendAsync(string path, byte[]? json, CancellationToken cancellation)
     {
         var headers = await HeadersAsync(requiresLeader: false, timeout, cancellation).ConfigureAwait(false);
         var token = headers?.GetValue("token");
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(credentials.AddressOf(Endpoint), path));
         request.Headers.Authorization = token is null ? null : new("Bearer", token);
+        request.Headers.Add("Sec-Synod-Command", "1"); // It shows that this is no page, so any host name may be used.
+        if (json is not null)
+        {
+            request.Method = HttpMethod.Post;
+            request.Content = new ByteArrayContent(json) { Headers = { ContentType = new("application/json") } };
+        }
         try
         {
             return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation)

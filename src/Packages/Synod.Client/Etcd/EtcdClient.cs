@@ -128,7 +128,11 @@ internal sealed class EtcdClient : IDisposable
 
     /// <summary>Requests a page of the first endpoint, with the login. The caller disposes the response.</summary>
     internal Task<HttpResponseMessage> GetAsync(string path, CancellationToken cancellation) =>
-        _channels[0].GetAsync(path, cancellation);
+        _channels[0].SendAsync(path, null, cancellation);
+
+    /// <summary>Like <see cref="GetAsync"/>, with a body.</summary>
+    internal Task<HttpResponseMessage> PostAsync(string path, byte[] json, CancellationToken cancellation) =>
+        _channels[0].SendAsync(path, json, cancellation);
 
     /// <summary>Finds the endpoint whose node reports that it is the leader; null if there is none.</summary>
     /// <exception cref="EtcdException">None of the endpoints answered.</exception>

@@ -1,10 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Synod.Api.Console;
-using Synod.Api.Console.Files;
 using Synod.Hosting;
 using Synod.Hosting.Http;
 
@@ -12,7 +8,7 @@ namespace Synod.WebConsole;
 
 /// <summary>Serves the console of a node through the web server of its application, with the rights of root.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The host disposes its APIs.")]
-internal sealed class ApplicationConsole
+internal sealed class ApplicationConsole(SynodNode node)
 {
     /// <summary>The calls of the console's pages. Users, members and backups are not among them.</summary>
     private static readonly string[] s_calls =
@@ -21,14 +17,12 @@ internal sealed class ApplicationConsole
         "/v3/maintenance/alarm",
     ];
 
-    private static readonly SiteFiles s_files = new(typeof(ApplicationConsole).Assembly);
-
     /// <summary>With discovery, a node can get another host.</summary>
     private volatile HostApis? _apis;
 
     /// <summary>Connects this console with each host that starts with the returned settings.</summary>
     public NodeHostOptions AddTo(NodeHostOptions host) =>
-        host with { HttpApis = [hosted => _apis = new HostApis(host.HttpApis.Single()(hosted), hosted)] };
+        host with { HttpApis = [hosted => _apis = new HostApis(host.HttpApis.Single()(hosted), hosted, node)] };
 
     /// <summary>Serves a request that the application has authorized; null if the node does not run.</summary>
     public Task? TryServe(HttpContext http, string path)
@@ -39,10 +33,15 @@ internal sealed class ApplicationConsole
         }
         // A browser adds the application's cookie to the requests of every site. A link has no Origin, and may pass.
         var isCall = s_calls.Contains(path);
-        if ((isCall || http.Request.Headers.Origin.Count > 0) && !IsSameOrigin(http.Request))
+        var isEditor = path is "/console/rows/open" or "/console/rows/edit";
+        if ((isCall || isEditor || http.Request.Headers.Origin.Count > 0) && !IsSameOrigin(http.Request))
         {
             return PlainPage.Write(
                 http, StatusCodes.Status403Forbidden, PlainPage.Text, "Other origins cannot use the console.\n");
+        }
+        if (isEditor)
+        {
+            return apis.ServeEditorAsync(http, path.Split('/')[^1]);
         }
         var isPage = path == "/" || path.StartsWith("/console/", StringComparison.Ordinal);
         return (isCall ? apis.TryServe(ExchangeOf(http, path))
@@ -82,34 +81,5 @@ internal sealed class ApplicationConsole
         var exchange = new HttpExchange();
         exchange.Http.Initialize(features);
         return exchange;
-    }
-
-    /// <summary>For the host this is the etcd API alone, so that <c>ClientUrl</c> has no console.</summary>
-    private sealed class HostApis(IHttpApi etcd, HostedNode node) : IHttpApi
-    {
-        private volatile bool _isStopped;
-
-        /// <summary>Every host name is allowed, because the application decides which ones it serves.</summary>
-        public ConsoleApi Console { get; } = new(node, s_files, ["*"]);
-
-        public bool IsStopped => _isStopped;
-
-        public IReadOnlyDictionary<string, PlainPage> Pages => etcd.Pages;
-
-        public IReadOnlyList<KeyValuePair<string, string>> Versions => etcd.Versions;
-
-        public Task? TryServe(HttpExchange exchange) => etcd.TryServe(exchange);
-
-        public ConnectionDelegate InterceptHttp2(
-            ConnectionDelegate kestrel) => etcd.InterceptHttp2(kestrel);
-
-        public void WriteMetrics(StringBuilder text) => etcd.WriteMetrics(text);
-
-        public async ValueTask DisposeAsync()
-        {
-            _isStopped = true;
-            await Console.DisposeAsync().ConfigureAwait(false);
-            await etcd.DisposeAsync().ConfigureAwait(false);
-        }
     }
 }

@@ -13,8 +13,8 @@ const urlOf = path => new URL(path, location.origin + location.pathname);
 
 export const token = () => session.getItem(TOKEN);
 
-async function request(path, options) {
-  const headers = token() ? { Authorization: token() } : {};
+async function request(path, options, ownHeaders) {
+  const headers = { ...ownHeaders, ...token() && { Authorization: token() } };
   const answer = await fetch(urlOf(path), { headers, signal: AbortSignal.timeout(REQUEST_MS_MAX), ...options });
   if (answer.ok) return answer;
   const isJson = answer.headers.get('Content-Type')?.includes('json');
@@ -26,6 +26,8 @@ async function request(path, options) {
 export const call = async (path, body = {}) =>
   (await request(`v3/${path}`, { method: 'POST', body: JSON.stringify(body) })).json();
 export const read = async (path, query) => (await request(`console/${path}?${new URLSearchParams(query)}`)).json();
+export const post = async (path, body) =>
+  (await request(`console/${path}`, { method: 'POST', body }, { 'Content-Type': 'application/json' })).json();
 
 /** Returns whether the previous login of this tab had the same user. */
 export async function logIn(name, password) {

@@ -1,0 +1,76 @@
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Synod.Api.Console;
+using Synod.Api.Console.Data;
+using Synod.Api.Console.Files;
+using Synod.Hosting;
+using Synod.Hosting.Http;
+using Synod.RowAccess;
+
+namespace Synod.WebConsole;
+
+/// <summary>
+/// The APIs of an embedded node. Its <c>ClientUrl</c> has etcd's API, backups and rows. The console is served only
+/// through the application.
+/// </summary>
+internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node) : IHttpApi
+{
+    private const string RowsPath = "/rows/";
+
+    private static readonly SiteFiles s_files = new(typeof(HostApis).Assembly);
+
+    private readonly ConsoleAccess _access = new(new("console") { Authenticator = hosted.Authenticator }, []);
+    private readonly PageLimit _limit = new();
+    private readonly RowApi _rows = new(node);
+    private volatile bool _isStopped;
+
+    /// <summary>Every host name is allowed, because the application decides which ones it serves.</summary>
+    public ConsoleApi Console { get; } = new(hosted, s_files, ["*"]);
+
+    public bool IsStopped => _isStopped;
+
+    public IReadOnlyDictionary<string, PlainPage> Pages => etcd.Pages;
+
+    public IReadOnlyList<KeyValuePair<string, string>> Versions => etcd.Versions;
+
+    public Task? TryServe(HttpExchange exchange) => etcd.TryServe(exchange) ?? exchange.Http.Request switch
+    {
+        { Path.Value: "/backup", Method: "GET" or "HEAD" } => _limit.ServeAsync(exchange.Http, ServeBackupAsync),
+        { Path.Value: { } path } when path.StartsWith(RowsPath, StringComparison.Ordinal) =>
+            _limit.ServeAsync(exchange.Http, ServeRowsAsync),
+        _ => null,
+    };
+
+    /// <summary>Serves the console's editor of rows, for a request that the application has authorized.</summary>
+    public async Task ServeEditorAsync(HttpContext http, string action)
+    {
+        var caller = await RowCaller.OfConsoleAsync(http, hosted.Authenticator.Audit, node.Options)
+            .ConfigureAwait(false);
+        await _rows.ServeAsync(http, action, caller).ConfigureAwait(false);
+    }
+
+    public ConnectionDelegate InterceptHttp2(ConnectionDelegate kestrel) => etcd.InterceptHttp2(kestrel);
+
+    public void WriteMetrics(StringBuilder text) => etcd.WriteMetrics(text);
+
+    public async ValueTask DisposeAsync()
+    {
+        _isStopped = true;
+        await Console.DisposeAsync().ConfigureAwait(false);
+        await etcd.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private Task ServeBackupAsync(HttpContext http)
+    {
+        http.Response.Headers.CacheControl = "no-store";
+        return _access.ServeAsync(http, needsRoot: true, client => BackupPage.ServeAsync(http, hosted, client));
+    }
+
+    private Task ServeRowsAsync(HttpContext http) => _access.ServeAsync(http, (audit, user) =>
+    {
+        var access = hosted.Authenticator.Access;
+        var caller = RowCaller.OfClient(audit, access.RightsOf(user), access.IsEnabled, node.Options);
+        return _rows.ServeAsync(http, http.Request.Path.Value![RowsPath.Length..], caller);
+    });
+}

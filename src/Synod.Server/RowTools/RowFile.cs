@@ -1,0 +1,107 @@
+using System.Text;
+using System.Text.Json;
+using Synod.Api.Console.Tables;
+using Synod.Server.Actions;
+using Synod.Server.CommandLine;
+
+namespace Synod.Server.RowTools;
+
+/// <summary>Reads a file of JSON Lines with rows.</summary>
+internal static class RowFile
+{
+    /// <summary>A stored row has up to 1 MiB. A longer line is not read to its end.</summary>
+    private const int LineLengthMax = 2 << 20;
+
+    private const string Form =
+        """Each line is one object: {"state":"...","table":"...","key":"...","value":...}. jq -c writes such lines""";
+
+    /// <summary>The rows from the beginning of the file, with the numbers of their lines.</summary>
+    /// <exception cref="UserErrorException">A line is no row, or repeats a key.</exception>
+    public static IEnumerable<(int Number, RowLine Row)> Read(Stream file)
+    {
+        using var reader = Open(file);
+        Dictionary<(string State, string Table, string Key), int> numbers = [];
+        Dictionary<(string State, string Name, uint? Format), RowLine> described = [];
+        for (var number = 1; ReadLine(reader, number) is { } text; number++)
+        {
+            if (string.IsNullOrWhiteSpace(text))
+            {
+                continue;
+            }
+            var row = Parse(text, number);
+            var key = (row.State, row.Table, row.Key);
+            if (!numbers.TryAdd(key, number))
+            {
+                throw Mistake(number, $"line {numbers[key]} has the same key. Remove one of them");
+            }
+            var format = (row.State, row.FormatName, row.Format);
+            if (row.Enums is not null)
+            {
+                described[format] = row;
+            }
+            yield return (number, row with { Enums = described.GetValueOrDefault(format)?.Enums });
+        }
+    }
+
+    /// <summary>Windows PowerShell writes UTF-16. The detection of .NET would replace invalid bytes.</summary>
+    private static StreamReader Open(Stream file)
+    {
+        file.Position = 0;
+        Encoding encoding = (file.ReadByte(), file.ReadByte()) switch
+        {
+            (0xFF, 0xFE) => new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
+            (0xFE, 0xFF) => new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
+            (0x1F, 0x8B) => throw Mistake(1, "the file is compressed; unpack it first"),
+            _ => new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
+        };
+        file.Position = 0;
+        return new StreamReader(file, encoding, detectEncodingFromByteOrderMarks: false, leaveOpen: true);
+    }
+
+    private static string? ReadLine(StreamReader reader, int number)
+    {
+        var line = new StringBuilder();
+        try
+        {
+            for (var next = reader.Read(); next != '\n'; next = reader.Read())
+            {
+                if (next < 0)
+                {
+                    return line.Length == 0 ? null : line.ToString();
+                }
+                if (line.Append((char)next).Length > LineLengthMax)
+                {
+                    throw Mistake(number, $"it has more than {LineLengthMax} characters. {Form}");
+                }
+            }
+            return line.ToString();
+        }
+        catch (DecoderFallbackException)
+        {
+            throw Mistake(number, "this line or one soon after it is not UTF-8. Save the file as UTF-8");
+        }
+    }
+
+    private static RowLine Parse(string text, int number)
+    {
+        try
+        {
+            var row = JsonSerializer.Deserialize(text, RowJson.Default.RowLine);
+            if (row is null or { Value.ValueKind: JsonValueKind.Undefined or JsonValueKind.Null })
+            {
+                throw Mistake(number, $"it has no value. {Form}");
+            }
+            _ = RowJson.TextOf(row); // Only writing finds half a surrogate pair in the value.
+            return row;
+        }
+        catch (JsonException e)
+        {
+            var reason = e.Message.Split(" Path: ")[0]
+                .Replace(typeof(RowLine).FullName!, "row", StringComparison.Ordinal);
+            throw Mistake(number, $"at {e.Path}: {reason} {Form}");
+        }
+    }
+
+    private static UserErrorException Mistake(int number, string problem) =>
+        new($"line {number}: {problem}", ExitCode.Failed);
+}

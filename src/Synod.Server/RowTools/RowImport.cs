@@ -1,0 +1,152 @@
+using Synod.Api.Console.Tables;
+using Synod.Server.Actions;
+using Synod.Server.Archives;
+using Synod.Server.CommandLine;
+
+namespace Synod.Server.RowTools;
+
+/// <summary>
+/// Imports a file in two passes. The first only lets the application check each line, so that a file with a mistake
+/// changes nothing. The second writes. It passes over equal rows, so an interrupted import can be repeated.
+/// </summary>
+internal sealed class RowImport(RowClient client, EditKind kind, TextWriter output, TextWriter error)
+{
+    private const int ProblemsShownMax = 20;
+
+    /// <summary>A request takes no further row after this many characters.</summary>
+    private const int BatchLengthMax = 256 << 10;
+
+    public async Task<int> RunAsync(string path, bool isDryRun, CancellationToken cancellation)
+    {
+        using var file = Directory.Exists(path) ? throw new IOException($"{path} is a directory") : File.OpenRead(path);
+        if (!file.CanSeek)
+        {
+            throw new IOException("an import reads its input twice, so it needs a file and no pipe");
+        }
+        var check = await PassAsync(file, isDryRun: true, cancellation).ConfigureAwait(false);
+        if (check.Stop is not null || check[EditOutcome.Invalid] > 0)
+        {
+            Report(check, EditOutcome.Invalid);
+            throw new UserErrorException(
+                $"nothing was imported: {check.Stop ?? "correct these lines"}", ExitCode.Failed);
+        }
+        if (check.IsEmpty)
+        {
+            // A failed command before the import leaves such a file.
+            throw new UserErrorException($"nothing was imported: {path} has no rows", ExitCode.Failed);
+        }
+        var tally = isDryRun ? check : await PassAsync(file, isDryRun: false, cancellation).ConfigureAwait(false);
+        return Conclude(tally, isDryRun);
+    }
+
+    /// <summary>The rows of one request belong to one table.</summary>
+    private static IEnumerable<List<(int Number, RowLine Row)>> Batches(Stream file)
+    {
+        List<(int Number, RowLine Row)> batch = [];
+        var length = 0;
+        foreach (var (number, row) in RowFile.Read(file))
+        {
+            if (batch is [var (_, first), ..] && (batch.Count == EditRequest.RowsMax || length >= BatchLengthMax
+                || (first.State, first.Table) != (row.State, row.Table)))
+            {
+                yield return batch;
+                batch = [];
+                length = 0;
+            }
+            batch.Add((number, row));
+            length += RowJson.TextOf(row).Length;
+        }
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+
+    private async Task<Tally> PassAsync(Stream file, bool isDryRun, CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine(error);
+        var tally = new Tally();
+        try
+        {
+            foreach (var batch in Batches(file).TakeWhile(_ => tally.Stop is null))
+            {
+                var request = new EditRequest(kind, batch.ConvertAll(static line => line.Row), isDryRun);
+                var results = await client.EditAsync(request, cancellation).ConfigureAwait(false);
+                foreach (var (line, result) in batch.Zip(results))
+                {
+                    tally.Add(line.Number, result);
+                }
+                progress.Show(isDryRun ? "checking" : "writing", file.Position, file.Length);
+            }
+        }
+        catch (Exception e) when (e is UserErrorException or IOException)
+        {
+            tally.Stop ??= e.Message;
+        }
+        return tally;
+    }
+
+    private int Conclude(Tally tally, bool isDryRun)
+    {
+        Report(tally, EditOutcome.Invalid);
+        Report(tally, EditOutcome.Conflict);
+        var refused = tally[EditOutcome.Invalid] + tally[EditOutcome.Conflict];
+        output.WriteLine(
+            $"{(isDryRun ? "Dry run" : "Rows")}: {tally[EditOutcome.Added]} added, {tally[EditOutcome.Replaced]} "
+            + $"replaced, {tally[EditOutcome.Unchanged]} equal, {refused} refused.");
+        if (tally.Stop is { } reason)
+        {
+            var unknown = tally[EditOutcome.Unknown];
+            throw new UserErrorException(
+                $"the import has stopped: {reason.TrimEnd('.')}. "
+                + (unknown > 0 ? $"{unknown} further rows may have been written. " : "")
+                + "Repeat the command to continue",
+                unknown > 0 ? ExitCode.Unknown : ExitCode.Failed);
+        }
+        if (refused > 0 && kind == EditKind.Import)
+        {
+            error.WriteLine("synod: existing rows are replaced only with --update or --overwrite");
+        }
+        return refused == 0 ? ExitCode.Ok : ExitCode.Failed;
+    }
+
+    private void Report(Tally tally, EditOutcome outcome)
+    {
+        foreach (var (number, result) in tally.Problems.Where(each => each.Result.Outcome == outcome))
+        {
+            error.WriteLine($"synod: line {number}: {RowActions.Printable(result.Message!)}");
+        }
+        if (tally[outcome] > ProblemsShownMax)
+        {
+            error.WriteLine($"synod: and {tally[outcome] - ProblemsShownMax} further lines");
+        }
+    }
+
+    private sealed class Tally
+    {
+        private readonly Dictionary<EditOutcome, int> _counts = [];
+
+        /// <summary>The first ones of each outcome.</summary>
+        public List<(int Number, EditResult Result)> Problems { get; } = [];
+
+        /// <summary>Why the pass has ended early, or null.</summary>
+        public string? Stop { get; set; }
+
+        public bool IsEmpty => _counts.Count == 0;
+
+        public int this[EditOutcome outcome] => _counts.GetValueOrDefault(outcome);
+
+        public void Add(int number, EditResult result)
+        {
+            _counts[result.Outcome] = this[result.Outcome] + 1;
+            if (result.Outcome is EditOutcome.Failed or EditOutcome.Unknown)
+            {
+                Stop ??= $"line {number}: {result.Message}";
+            }
+            else if (result.Message is not null && this[result.Outcome] <= ProblemsShownMax)
+            {
+                Problems.Add((number, result));
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace Synod.Server.Tests.RowTools;
+
+public sealed class RowEditTests : RowsTest
+{
+    [Fact]
+    public async Task An_edit_is_conditional_obeys_indexes_reaches_watchers_and_is_audited()
+    {
+        var node = await StartAsync<Billing>();
+        await RequireLoginsAsync();
+        await using var watch = node.StateMachine<Billing>("billing").WatchAsync(s => s.Bills).GetAsyncEnumerator();
+        await watch.MoveNextAsync();
+
+        await RowsAsync("put", Bills, "a &ü", BillOf("A"));
+        var (_, etag) = await GetAsync("a &ü");
+        await RefusedAsync("pass its etag", "put", Bills, "a &ü", BillOf("A", 1));
+        await RefusedAsync("the same Code", "put", Bills, "b", BillOf("A"));
+        await RowsAsync("put", Bills, "a &ü", BillOf("A", long.MaxValue), "--etag", etag);
+        await RefusedAsync("this value already", "put", Bills, "a &ü", BillOf("A", long.MaxValue), "--etag", etag);
+        await RefusedAsync("has changed", "delete", Bills, "a &ü", "--etag", etag);
+        await RowsAsync("delete", Bills, "a &ü", "--etag", (await GetAsync("a &ü")).Etag);
+        await RefusedAsync("not exist any more", "put", Bills, "a &ü", BillOf("A"), "--etag", etag);
+
+        List<long?> totals = [];
+        while (totals.Count < 3 && await watch.MoveNextAsync())
+        {
+            totals.AddRange(watch.Current.Select(static change => change.New?.Total));
+        }
+        Assert.Equal([100, long.MaxValue, null], totals);
+        await node.DisposeAsync();
+        Assert.Equal(3, Log.CountOf("object=state:billing,table:bills,key:a%20&ü result=done"));
+        Assert.Equal(2, Log.CountOf("user=root address=127.0.0.1 api=rows action=delete"));
+    }
+
+    [Fact]
+    public async Task A_value_that_would_be_stored_differently_is_refused()
+    {
+        await StartAsync<Billing>();
+        await RequireLoginsAsync();
+        (string Right, string Wrong, string Reason)[] mistakes =
+        [
+            ("Due", "Deu", "'Deu'"), ("Count", "count", "'count'"), (",\"Due\":null", "", "$.Due is missing"),
+            (",\"Count\":2", "", "$.Items[0].Count is missing"), ("\"A\"", "null", "'Code'"),
+            ("100", "1.5", "$.Total"), ("\"Stage\":0", "\"Stage\":7", "no member of Stage"),
+            ("null", "\"2030-01-01T00:00:00\"", "$.Due would be stored as"),
+        ];
+        foreach (var (right, wrong, reason) in mistakes)
+        {
+            await RefusedAsync(reason, "put", Bills, "a", BillOf("A").Replace(right, wrong, StringComparison.Ordinal));
+        }
+        await RunAsync(2, "rows", "put", Bills, "a", """{"Code":"A","Code":"B"}""");
+        await RunAsync(2, "rows", "put", Bills, "a", """{"Code":"\ud800"}""");
+        await RefusedAsync("has no table", "put", "billing/$indexes", "a", "1");
+        Assert.Empty(await RowsAsync("export", "-"));
+    }
+
+    [Fact]
+    public async Task Rows_are_found_by_the_types_of_their_indexes()
+    {
+        await StartAsync<Billing>();
+        await RequireLoginsAsync();
+        await RowsAsync("import", FileOf(
+            LineOf("a", BillOf("12")), LineOf("b", BillOf("null")),
+            LineOf("c", """{"Code":"C","Total":1,"Stage":1,"Items":[],"Due":"2030-01-01T00:00:00Z"}""")));
+
+        Assert.Equal("a", await KeysAsync("Code=12"));
+        Assert.Equal("b", await KeysAsync("Code=null"));
+        Assert.Equal("ab", await KeysAsync("Stage=Open", "Due:=null"));
+        Assert.Equal("c", await KeysAsync("Stage=1", "Due=2030-01-01T01:00:00+01:00"));
+        Assert.Equal("b", await KeysAsync("--prefix", "b"));
+        Assert.Equal("ab", await KeysAsync("--limit", "2"));
+        await RefusedAsync("Its indexes are: Code; Stage, Due", "find", Bills, "Total=1");
+        await RefusedAsync("needs an offset", "find", Bills, "Stage=Paid", "Due=2030-01-01");
+
+        async Task<string> KeysAsync(params string[] words) =>
+            string.Concat(Parse(await RowsAsync(["find", Bills, .. words])).Select(static row => row["key"]));
+    }
+
+    [Fact]
+    public async Task An_edit_needs_the_setting_and_a_user_with_the_permission()
+    {
+        string[] put = ["put", Bills, "a", BillOf("A")];
+        await StartAsync<Billing>(static options => options.AllowRowEdits = false);
+        await RequireLoginsAsync();
+        await RefusedAsync("AllowRowEdits", put);
+        var node = await StartAsync<Billing>();
+        await RefusedAsync("has no authentication", put);
+        await AddUserAsync("reader", "READ", "rows/billing/bills");
+        await AddUserAsync("editor", "READWRITE", "rows/billing/bills");
+        await RequireLoginsAsync();
+
+        User = null;
+        await RefusedAsync("needs a login", "tables");
+        User = "editor";
+        await RowsAsync(put);
+        User = "reader";
+        await RefusedAsync("readwrite", "delete", Bills, "a", "--etag", (await GetAsync("a")).Etag);
+        await RefusedAsync("rows/billing/accounts", "find", "billing/accounts");
+        await RefusedAsync("permission read", "export", "-");
+        Assert.Single(Parse(await RowsAsync("tables", "--json")));
+        Assert.Contains("role root", await RunAsync(1, "backup", PathOf("backup")), StringComparison.Ordinal);
+        await node.DisposeAsync();
+        Assert.Equal(1, Log.CountOf("action=delete object=state:billing,table:bills result=denied"));
+    }
+
+    [Fact]
+    public async Task A_page_of_another_site_gets_nothing_from_the_client_address()
+    {
+        await StartAsync<Billing>();
+        foreach (var path in new[] { "/rows/export", "/backup" })
+        {
+            Assert.Equal(403, await StatusAsync(path, ("Sec-Fetch-Site", "cross-site")));
+            Assert.Equal(421, await StatusAsync(path, ("Host", "shop.example")));
+        }
+        Assert.Equal(200, await StatusAsync("/rows/export", ("Host", "shop.example"), ("Sec-Synod-Command", "1")));
+        using var form = new StringContent("{}");
+        using var answer = await Http.PostAsync($"{Endpoint}/rows/edit", form);
+        Assert.Equal(HttpStatusCode.UnsupportedMediaType, answer.StatusCode);
+
+        async Task<int> StatusAsync(string path, params (string Name, string Value)[] headers)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, Endpoint + path);
+            Array.ForEach(headers, header => request.Headers.Add(header.Name, header.Value));
+            using var response = await Http.SendAsync(request);
+            return (int)response.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task Edits_through_two_versions_lose_nothing()
+    {
+        const string Next = """
+            {"Code":"A","Total":1.5,"Stage":0,"Due":null,"Note":"urgent",
+            "Items":[{"Text":"tea","Count":2,"Tax":7},{"Text":"gin","Count":1,"Tax":19}]}
+            """;
+        int[] ports = [TestPorts.Take(), TestPorts.Take()];
+        var starting = StartAsync<Billing>(options => Join(options, "old"));
+        var old = Endpoint;
+        await Task.WhenAll(starting, StartAsync<NextBilling>(options => Join(options, "next")));
+        var next = Endpoint;
+        await RequireLoginsAsync();
+        await RowsAsync("put", Bills, "a", Next);
+        await RefusedAsync("downgrade", "put", Bills, "b", Next.Replace("1.5", "1.555", StringComparison.Ordinal));
+        var inEuros = await GetAsync("a");
+
+        Endpoint = old;
+        var (value, etag) = await GetAsync("a");
+        await RefusedAsync("another version", "put", Bills, "a", BillOf("A", 2), "--etag", inEuros.Etag);
+        var withoutTea = value.Replace("""{"Text":"tea","Count":2},""", "", StringComparison.Ordinal);
+        await RefusedAsync("Tax", "put", Bills, "a", withoutTea, "--etag", etag);
+        await RowsAsync("put", Bills, "a", value.Replace("150", "250", StringComparison.Ordinal), "--etag", etag);
+        await RowsAsync("put", "billing/accounts", "large", "9000000000");
+
+        Endpoint = next;
+        Assert.Equal(inEuros.Value.Replace("1.5", "2.5", StringComparison.Ordinal), (await GetAsync("a")).Value);
+        var unreadable = Parse(await RowsAsync("get", "billing/accounts", "large")).Single();
+        Assert.Contains("Int32 cannot be read", (string)unreadable["problem"]!, StringComparison.Ordinal);
+        await RowsAsync("put", "billing/accounts", "large", "9", "--etag", (string)unreadable["etag"]!);
+        Assert.Equal("9", (await GetAsync("large", "billing/accounts")).Value);
+
+        void Join(SynodNodeOptions options, string name)
+        {
+            options.Name = name;
+            options.Members["old"] = $"http://127.0.0.1:{ports[0]}";
+            options.Members["next"] = $"http://127.0.0.1:{ports[1]}";
+        }
+    }
+
+    [Fact]
+    public async Task A_broken_answer_gives_an_unknown_outcome_or_no_file()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var server = builder.Build();
+        var edits = 0;
+        server.Run(async http =>
+        {
+            http.Response.ContentType = "application/json";
+            if (http.Request.Path == "/rows/edit")
+            {
+                Interlocked.Increment(ref edits);
+                http.Abort();
+                return;
+            }
+            http.Response.ContentLength = http.Request.Path == "/rows/export" ? 1000 : null;
+            await http.Response.WriteAsync("[]\n");
+        });
+        await server.StartAsync();
+        Endpoint = $"{server.Urls.Single()},{server.Urls.Single()}";
+
+        Assert.Contains("unknown", await RunAsync(3, "rows", "put", Bills, "a", "1"), StringComparison.Ordinal);
+        Assert.Equal(1, edits);
+        await RunAsync(1, "rows", "export", PathOf("rows"));
+        Assert.Empty(Directory.GetFiles(PathOf("")));
+    }
+}
