@@ -13,6 +13,10 @@ internal sealed record Item(string Text, int Count = 1);
 
 internal sealed record Bill(string Code, long Total, Stage Stage, List<Item> Items, DateTimeOffset? Due = null);
 
+internal readonly record struct PayerId(long Value);
+
+internal sealed record Payer(PayerId Parent);
+
 /// <summary>The first version of an application. Its totals are cents.</summary>
 internal sealed class Billing() : TypedStateMachine(BillingJson.Default)
 {
@@ -23,6 +27,10 @@ internal sealed class Billing() : TypedStateMachine(BillingJson.Default)
     public TableIndex<Bill> ByStage => Bills.Index(nameof(Bill.Stage), nameof(Bill.Due));
 
     public Table<long> Accounts => Table<long>("accounts");
+
+    public Table<PayerId, Payer> Payers => Table<PayerId, Payer>("payers");
+
+    public TableIndex<Payer> ByParent => Payers.Index(nameof(Payer.Parent));
 
     public Cell<long> Moved => Cell("moved", 0L);
 }
@@ -62,4 +70,5 @@ internal sealed class NextBilling() : TypedStateMachine(BillingJson.Default)
 }
 
 [JsonSerializable(typeof(Bill)), JsonSerializable(typeof(NextBill)), JsonSerializable(typeof(Transfer))]
+[JsonSerializable(typeof(Payer))]
 internal sealed partial class BillingJson : JsonSerializerContext;

@@ -81,6 +81,19 @@ public sealed class RowEditTests : RowsTest
     }
 
     [Fact]
+    public async Task A_typed_id_is_written_as_its_value()
+    {
+        const string Payers = "billing/payers", Child = """{"Parent":{"Value":7}}""";
+        var billing = (await StartAsync<Billing>()).StateMachine<Billing>("billing");
+        await RequireLoginsAsync();
+        await RowsAsync("put", Payers, "42", Child);
+        await RefusedAsync("is no id", "put", Payers, "ann", Child);
+
+        Assert.Equal(7, await billing.ReadAsync(static state => state.Payers[new(42)].Parent.Value));
+        Assert.Equal(await RowsAsync("get", Payers, "42"), await RowsAsync("find", Payers, "Parent=7"));
+    }
+
+    [Fact]
     public async Task An_edit_needs_the_setting_and_a_user_with_the_permission()
     {
         string[] put = ["put", Bills, "a", BillOf("A")];
@@ -131,6 +144,7 @@ public sealed class RowEditTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Edits_through_two_versions_lose_nothing()
     {
         const string Next = """

@@ -42,6 +42,7 @@ public sealed class RowTransferTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_import_continues_and_an_export_is_of_one_moment()
     {
         var billing = (await StartAsync<Billing>()).StateMachine<Billing>("billing");
@@ -64,6 +65,7 @@ public sealed class RowTransferTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_update_replaces_only_rows_that_are_as_they_were_exported()
     {
         await StartAsync<Billing>();

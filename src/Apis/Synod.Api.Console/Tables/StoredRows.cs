@@ -6,7 +6,7 @@ using static System.FormattableString;
 
 namespace Synod.Api.Console.Tables;
 
-/// <summary>A typed state at one moment, as it is stored. It needs no type of the application.</summary>
+/// <summary>A typed state at one moment, as it is stored. It needs no code of the application.</summary>
 /// <param name="state">The name of the state machine.</param>
 /// <param name="rows">Its rows.</param>
 /// <param name="declared">Tables that exist even without a row.</param>

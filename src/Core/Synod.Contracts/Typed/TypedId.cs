@@ -87,7 +87,7 @@ internal sealed class TypedId
         : type.FullName is "System.String" or "System.Guid" ? type.Name
         : null;
 
-    private static string TextOfNumber(Int128 number) => number < 0
+    public static string TextOfNumber(Int128 number) => number < 0
         ? string.Create(CultureInfo.InvariantCulture, $"-{number + NegativeBase:D19}")
         : string.Create(CultureInfo.InvariantCulture, $"{number:D20}");
 

@@ -78,14 +78,14 @@ internal sealed class RowApi(SynodNode node)
     private async Task GetAsync(HttpContext http, RowCaller caller)
     {
         var view = await ReadTableAsync(http, "get", caller).ConfigureAwait(false);
-        var line = view.Get(KeyOf(http)) ?? throw NotFound($"{KeyOf(http)} does not exist.");
+        var line = view.Get(view.Resolve(KeyOf(http))) ?? throw NotFound($"{KeyOf(http)} does not exist.");
         await RowBodies.WriteLinesAsync(http, [line]).ConfigureAwait(false);
     }
 
     private async Task OpenAsync(HttpContext http, RowCaller caller)
     {
         var view = await ReadTableAsync(http, "get", caller).ConfigureAwait(false);
-        var line = http.Request.Query.ContainsKey("key") ? view.Get(KeyOf(http)) : null;
+        var line = http.Request.Query.ContainsKey("key") ? view.Get(view.Resolve(KeyOf(http))) : null;
         var opened = new OpenedRow(
             line is null ? null : JsonSerializer.Serialize(line.Value, RowJson.Indented.JsonElement), line?.Etag,
             line?.Problem, caller.EditRefusalOf(view.Stored.State, KeyOf(http).Table));
@@ -123,6 +123,8 @@ internal sealed class RowApi(SynodNode node)
         caller.RequireEdit(StateEditor.ActionOf(request.Kind), state, table);
         var view = await ReadAsync(state, http.RequestAborted).ConfigureAwait(false);
         view.RequireTable(table);
+        var lines = request.Rows.Select(line => line with { Key = view.Resolve(new RowKey(table, line.Key)).Key });
+        request = request with { Rows = [.. lines] };
         var editor = _editors.GetOrAdd(state, name => new StateEditor(node.States[name]));
         var results = await editor.RunAsync(request, view, caller.Audit).ConfigureAwait(false);
         await RowBodies.WriteAsync(http, results, RowJson.Default.EditResultArray).ConfigureAwait(false);

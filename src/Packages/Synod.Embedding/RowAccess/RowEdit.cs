@@ -78,6 +78,10 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
     {
         var format = view.FormatOf(_key) ?? throw new StateFormatException(
             $"The type of {_key} is unknown. A property of the state must declare its table, with one type.");
+        if (format.Id?.Invoke() is { } id && id.IdOf(_key.Key) is null)
+        {
+            throw new StateFormatException($"{_key.Key} is no id of the table {_key.Table}.");
+        }
         return line.Format > format.Version || stored?.Upgrades > format.Version
             ? throw new StateFormatException(
                 $"A newer version of the application has written {_key}. Use an instance of that version.")

@@ -59,8 +59,7 @@ internal static class RowSearch
         byte[][] spellings = condition.IsJson
             ? [literal]
             : [JsonSerializer.SerializeToUtf8Bytes(condition.Value, RowJson.Default.String), literal];
-        var properties = json.ContractOf(type).Properties.Where(static property => property.Get is not null);
-        if (!condition.IsJson && properties.ToList() is [var only])
+        if (!condition.IsJson && TypedId.InnerOf(json.ContractOf(type)) is { } only)
         {
             // A typed id is an object with one property, and the condition has only the value of that.
             var name = JsonSerializer.SerializeToUtf8Bytes(only.Name, RowJson.Default.String);

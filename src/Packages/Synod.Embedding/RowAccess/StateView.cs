@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Console.Tables;
 using Synod.Contracts.Typed;
@@ -25,6 +26,19 @@ internal sealed class StateView(string name, TypedStateMachine machine, Rows row
             throw new RowRequestException(
                 StatusCodes.Status404NotFound, $"{name} has no table {table}. synod rows tables lists the tables.");
         }
+    }
+
+    /// <summary>The stored key for an id as a person writes it, such as 42. Any other key stays as it is.</summary>
+    public RowKey Resolve(RowKey given)
+    {
+        if (rows.Find(given) is not null || FormatOf(given)?.Id?.Invoke() is not { } id)
+        {
+            return given;
+        }
+        var text = long.TryParse(given.Key, CultureInfo.InvariantCulture, out var number) ? TypedId.TextOfNumber(number)
+            : Guid.TryParse(given.Key, out var guid) ? guid.ToString()
+            : given.Key;
+        return id.IdOf(given.Key) is not null || id.IdOf(text) is null ? given : given with { Key = text };
     }
 
     public RowLine? Get(RowKey key) => rows.Find(key) is { } row ? Show(key, row) : null;
