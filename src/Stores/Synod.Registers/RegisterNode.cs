@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Registers.Copies;
 using Synod.Registers.Core;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
@@ -128,6 +129,7 @@ public sealed class RegisterNode : IRegisterNode
     {
         _storage.Start(opening, disk);
         _storage.UseGate(_environment.Gate);
+        _storage.Table.Index = new RegisterIndex(_storage.Table, _function as IRegisterClasses);
         _acceptor = new RegisterAcceptor(
             _environment.Self, _options, _storage.Table, _storage.Records, _storage.Expiries, _storage.Floor);
         _acceptor.RefuseUpTo(_storage.Records.Membership.RefusedUpTo);

@@ -71,13 +71,13 @@ internal static class RegisterPacketText
                 return $"asked at {r.U64()} stamp {r.U64():x} least {r.U64()} is bounded {r.Flag()} most {r.U64()}";
             case MessageKind.Forget:
                 return Key(ref r);
-            case MessageKind.Compare:
+            case MessageKind.Compare or MessageKind.Confirm:
                 return string.Join(' ', RangeAnswer.TryReadQuestion(ref r)?.Select(static at => $"{at.Path:x}") ?? []);
             case MessageKind.PrepareAll:
                 return $"{r.U64()} {Body(MessageKind.Compare, ref r)}";
             case MessageKind.Horizons:
                 return $"own {r.U64()} common {r.U64()}";
-            case MessageKind.Compared:
+            case MessageKind.Compared or MessageKind.Confirmed:
                 var answer = RangeAnswer.TryRead(ref r);
                 return $"{answer?.Digests.Count} ranges, {answer?.Page.Entries.Count} registers";
             default:

@@ -2,6 +2,7 @@ using System.Text;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Protocol;
 using Synod.Registers;
+using Synod.Registers.Copies;
 
 namespace Synod.Api.Redis.Changes;
 
@@ -10,7 +11,7 @@ namespace Synod.Api.Redis.Changes;
 /// result depends only on the register and the command.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RedisChanges : IChangeFunction
+public sealed class RedisChanges : IChangeFunction, IRegisterClasses
 {
     private static readonly byte[] Ok = "+OK\r\n"u8.ToArray();
     private static readonly byte[] Malformed = "-ERR the change is malformed\r\n"u8.ToArray();
@@ -38,6 +39,8 @@ public sealed class RedisChanges : IChangeFunction
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong moved) =>
         Locks.LockCommands.MoveToken(payload, version, moved);
+
+    byte IRegisterClasses.GroupOf(ReadOnlySpan<byte> key) => Keys.Databases.NumberOf(key);
 
     /// <summary>
     /// Executes a change. Returns false if its edits must be discarded; the outcome is an error then.

@@ -16,10 +16,14 @@ internal static class Databases
         database == 0 && !key.Span.StartsWith(Mark) ? key : (byte[])[.. Mark, (byte)database, .. key.Span];
 
     public static (int Database, ReadOnlyMemory<byte> Key) KeyOf(ReadOnlyMemory<byte> register) =>
-        register.Length > Mark.Length && register.Span.StartsWith(Mark)
-            ? (register.Span[Mark.Length], register[(Mark.Length + 1)..]) : (0, register);
+        (NumberOf(register.Span), HasNumber(register.Span) ? register[(Mark.Length + 1)..] : register);
+
+    public static byte NumberOf(ReadOnlySpan<byte> register) => HasNumber(register) ? register[Mark.Length] : (byte)0;
 
     /// <summary>Where a scan of database 0 continues, so that it does not walk through the other databases.</summary>
     public static ReadOnlyMemory<byte> SkipOthers(ReadOnlyMemory<byte> from) =>
         KeyOf(from).Database == 0 ? from : (byte[])[.. Mark[..^1], (byte)(Mark[^1] + 1)];
+
+    private static bool HasNumber(ReadOnlySpan<byte> register) =>
+        register.Length > Mark.Length && register.StartsWith(Mark);
 }

@@ -6,6 +6,7 @@ using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Transactions;
 using Synod.Hosting.Limits;
 using Synod.Registers;
+using Synod.Registers.Copies;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Keys;
@@ -126,11 +127,16 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
     /// <param name="from">The first possible register.</param>
     /// <param name="countMax">The most registers.</param>
     /// <param name="expiring">See <see cref="ScanRequest.Expiring"/>.</param>
+    /// <param name="tally">Counts the keys that the page leaves out.</param>
     public async ValueTask<KeyPage> ScanAsync(
         int? database, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax,
-        List<ReadOnlyMemory<byte>>? expiring = null)
+        List<ReadOnlyMemory<byte>>? expiring = null, KeyTally? tally = null)
     {
-        var call = new Scan(Databases.RegisterOf(database ?? 0, prefix), from, countMax) { Expiring = expiring };
+        var call = new Scan(Databases.RegisterOf(database ?? 0, prefix), from, countMax)
+        {
+            Expiring = expiring,
+            Shortcut = tally,
+        };
         node.Submit(call);
         var page = await call.Ended.Task.ConfigureAwait(false);
         return database != 0 ? page : page with

@@ -8,6 +8,7 @@ using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Strings;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
+using Synod.Registers.Copies;
 
 namespace Synod.Api.Redis.Keys;
 
@@ -45,7 +46,7 @@ internal sealed class ScanCommands(
         Row("flushdb", -1, static scans => scans.DeleteAllAsync, static (rights, _, _) => rights.MayWriteAll),
     ];
 
-    /// <summary>Counts the keys of one database, or of each. Without an error, there is a number for each.</summary>
+    /// <summary>Counts the keys of each database, or of one. For one, only its number of keys is valid.</summary>
     public async ValueTask<(KeyCount[]? Counts, string? Error)> CountAsync(int? database)
     {
         var counts = new KeyCount[byte.MaxValue + 1];
@@ -53,11 +54,14 @@ internal sealed class ScanCommands(
         while (next is { } from)
         {
             List<ReadOnlyMemory<byte>>? expiring = database is null ? [] : null;
-            var page = await registers.ScanAsync(database, default, from, PageKeysMax, expiring).ConfigureAwait(false);
+            var tally = from.IsEmpty ? new KeyTally() : null;
+            var page = await registers.ScanAsync(database, default, from, PageKeysMax, expiring, tally)
+                .ConfigureAwait(false);
             if (page.Error is { } error)
             {
                 return (null, error);
             }
+            counts = tally?.Unlisted ?? counts;
             foreach (var register in page.Keys)
             {
                 counts[Databases.KeyOf(register).Database].Keys++;
@@ -274,8 +278,3 @@ internal sealed class ScanCommands(
         public int Count { get; set; }
     }
 }
-
-/// <summary>The size of a database.</summary>
-/// <param name="Keys">All keys.</param>
-/// <param name="Expiring">Those with a time to live. They are counted only for all databases together.</param>
-internal record struct KeyCount(long Keys, long Expiring);

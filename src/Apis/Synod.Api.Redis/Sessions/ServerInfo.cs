@@ -6,6 +6,7 @@ using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting;
 using Synod.Registers;
+using Synod.Registers.Copies;
 
 namespace Synod.Api.Redis.Sessions;
 
@@ -97,7 +98,7 @@ internal sealed class ServerInfo(
     }
 
     /// <summary>
-    /// That section lists all keys, so it is not part of the default that clients ask for on connecting.
+    /// That section needs a quorum, so it is not part of the default that clients ask for on connecting.
     /// </summary>
     private static bool AsksForKeyspace(Arguments arguments) => Names(arguments, "KEYSPACE"u8);
 

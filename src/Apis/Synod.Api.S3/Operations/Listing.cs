@@ -27,7 +27,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         var after =
             (!isV2 ? query["marker"] : token is null or "" ? query["start-after"] : RequestTarget.Decode(token)) ?? "";
         var withOwner = !isV2 || "true".Equals(query["fetch-owner"], StringComparison.OrdinalIgnoreCase);
-        await FillAsync(after, countMax, static record => record.Current is not null, (name, record) => name == after
+        var records = call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, static r => r.Current is not null);
+        await FillAsync(after, countMax, records, (name, record) => name == after
             ? []
             : [new(name, null, new("Contents", Describe(name, record.Current!), withOwner ? Xml.Owner() : null))]);
         XElement?[] markers = isV2
@@ -44,7 +45,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     {
         var (after, id) = (call.Target["key-marker"] ?? "", call.Target["version-id-marker"] ?? "");
         var countMax = CountMaxOf(call, "max-keys");
-        await FillAsync(after, countMax, static record => record.Versions.Count > 0, (name, record) => record.Versions
+        var records = call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, static r => r.Versions.Count > 0);
+        await FillAsync(after, countMax, records, (name, record) => record.Versions
             // If the marked version was deleted, the key begins again, so that no version is skipped.
             .Skip(name != after ? 0 : id.Length == 0 ? int.MaxValue
                 : record.Versions.ToList().FindIndex(v => v.Id == id) + 1)
@@ -61,7 +63,8 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     {
         var (after, id) = (call.Target["key-marker"] ?? "", call.Target["upload-id-marker"] ?? "");
         var countMax = CountMaxOf(call, "max-uploads");
-        await FillAsync(after, countMax, static r => r.Multiparts.Count > 0, (name, record) => record.Multiparts
+        var records = call.Catalog.ListMultipartsAsync(bucket, _prefix, _delimiter, after);
+        await FillAsync(after, countMax, records, (name, record) => record.Multiparts
             .Where(upload => name != after || (id.Length > 0 && string.CompareOrdinal(upload.Id, id) > 0))
             .OrderBy(static upload => upload.Id, StringComparer.Ordinal)
             .Select(upload => new Entry(name, upload.Id, new(
@@ -75,11 +78,11 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     }
 
     private async Task FillAsync(
-        string after, int countMax, Func<ObjectRecord, bool> counts,
+        string after, int countMax, IAsyncEnumerable<(string Name, ObjectRecord? Record)> records,
         Func<string, ObjectRecord, IEnumerable<Entry>> expand)
     {
         using var permit = await call.ReserveBatchAsync();
-        await foreach (var (name, record) in call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, counts))
+        await foreach (var (name, record) in records)
         {
             var entries = record is not null ? expand(name, record)
                 : after.StartsWith(name, StringComparison.Ordinal) ? []

@@ -85,20 +85,31 @@ internal sealed class Census(BlobNode node)
     private static CensusPage PageOf(Dictionary<ChunkId, ChunkUse>?[] partitions, CensusPage question, CensusCursor at)
     {
         List<KeyValuePair<ChunkId, ChunkUse>> chunks = [];
+        var equal = 0UL;
         for (; at.Partition < partitions.Length; at = at with { Partition = at.Partition + 1, Offset = 0 })
         {
-            if (question.Wants(at.Partition) && partitions[at.Partition] is { } partition)
+            var section = ShareDigests.BitOf(at.Partition);
+            if (at.Partition % ShareDigests.PartitionsPerSection == 0 && IsHeld(partitions, question, at.Partition))
+            {
+                equal |= section;
+            }
+            if ((equal & section) == 0 && question.Wants(at.Partition) && partitions[at.Partition] is { } partition)
             {
                 var room = CensusPage.ChunksMax - chunks.Count;
                 chunks.AddRange(partition.Skip(at.Offset).Take(room));
                 if (chunks.Count == CensusPage.ChunksMax)
                 {
-                    return new CensusPage(at with { Offset = at.Offset + room }, chunks);
+                    return new CensusPage(at with { Offset = at.Offset + room }, chunks) { EqualSections = equal };
                 }
             }
         }
-        return new CensusPage(at, chunks);
+        return new CensusPage(at, chunks) { EqualSections = equal };
     }
+
+    /// <summary>Whether the holder needs no list for the section that begins with a partition.</summary>
+    private static bool IsHeld(Dictionary<ChunkId, ChunkUse>?[] partitions, CensusPage question, int first) =>
+        question.Held is { } held && held.Match(first, Enumerable.Range(first, ShareDigests.PartitionsPerSection)
+            .Where(question.Wants).SelectMany(partition => partitions[partition] ?? []));
 
     private Task Add(Dictionary<ChunkId, ChunkUse>?[] partitions, ListedBlob blob)
     {

@@ -21,6 +21,12 @@ internal sealed record CensusPage(
     /// <summary>A page has 132 KiB.</summary>
     public const int ChunksMax = 4096;
 
+    /// <summary>In a question: the chunks on the holder's disk, or null.</summary>
+    public ShareDigests? Held { get; init; }
+
+    /// <summary>In an answer: a bit for each section that is left out, because its digest matches.</summary>
+    public ulong EqualSections { get; init; }
+
     public bool IsLast => Cursor.Partition == ChunkTable.Partitions;
 
     public static byte[] BitsOf(IEnumerable<int> partitions)
@@ -39,13 +45,17 @@ internal sealed record CensusPage(
         var r = new ByteReader(bytes);
         var (cursor, wanted) = (new CensusCursor(r.U64(), r.U64(), (int)r.U32(), (int)r.U32()), r.Bytes());
         var entries = r.Bytes().Span;
+
+        // The predecessor neither writes nor reads the following fields.
+        var equalSections = r.IsAtEnd ? 0 : r.U64();
+        var held = r.IsAtEnd ? null : ShareDigests.Read(ref r);
         List<KeyValuePair<ChunkId, ChunkUse>> chunks = [];
         for (; entries.Length > ChunkId.Bytes; entries = entries[(ChunkId.Bytes + 1)..])
         {
             chunks.Add(new(ChunkId.Read(entries), (ChunkUse)entries[ChunkId.Bytes]));
         }
         return !r.IsBad && entries.IsEmpty && cursor is { Partition: >= 0 and <= ChunkTable.Partitions, Offset: >= 0 }
-            ? new CensusPage(cursor, chunks, wanted)
+            ? new CensusPage(cursor, chunks, wanted) { EqualSections = equalSections, Held = held }
             : null;
     }
 
@@ -61,6 +71,8 @@ internal sealed record CensusPage(
         w.U32((uint)Cursor.Offset);
         w.Bytes(Wanted.Span);
         w.Bytes([.. Chunks.SelectMany(static chunk => chunk.Key.ToBytes().Append((byte)chunk.Value))]);
+        w.U64(EqualSections);
+        Held?.Write(w);
         return w.Memory;
     }
 }

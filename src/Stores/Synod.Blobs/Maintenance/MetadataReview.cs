@@ -1,6 +1,7 @@
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
 using Synod.Paxos;
+using Synod.Registers.Copies;
 
 namespace Synod.Blobs.Maintenance;
 
@@ -28,12 +29,19 @@ internal sealed record ListedBlob(ObjectKey Owner, ulong Blob, IReadOnlyList<Chu
 /// The steps of a voter on the registers: it cancels ended uploads, applies lifecycle rules, and reads all lists.
 /// Decision 0019 says why their order is safe.
 /// </summary>
+/// <remarks>
+/// A <see cref="CopyWalk"/> keeps no order between the reads of different keys. So its results only show that something
+/// stays as it is. Each removal rests on ordinary reads (decision 0102).
+/// </remarks>
 internal sealed class MetadataReview(BlobNode node)
 {
     private static readonly TimeSpan RewriteBucketsEvery = TimeSpan.FromMinutes(10);
 
     private Dictionary<string, UnusedList> _unused = [];
     private (long LinksOpened, Instant Until)? _bucketsRewritten;
+
+    /// <summary>The bucket that the running review of the objects has read last.</summary>
+    private Bucket? _bucket;
 
     /// <summary>A list that no object refers to any more.</summary>
     /// <param name="Since">When this node first saw that.</param>
@@ -49,16 +57,21 @@ internal sealed class MetadataReview(BlobNode node)
     public async Task ReviewObjectsAsync()
     {
         IsJournalFull = false;
+        _bucket = null;
         await RewriteBucketsAsync();
         var expiry = new Expiry(node);
-        await node.Registers.ForEachPageAsync(RegisterKeys.Objects, keys => ReviewObjectsAsync(keys, expiry));
+        var walk = new CopyWalk();
+        await node.Registers.ForEachPageAsync(
+            RegisterKeys.Objects, keys => ReviewObjectsAsync(keys, walk, expiry), walk);
     }
 
     /// <summary>Visits the blobs whose chunks must stay, and deletes the lists of the others.</summary>
     public async Task VisitListsAsync(Func<ListedBlob, Task> visit)
     {
         Dictionary<string, UnusedList> unused = [];
-        await node.Registers.ForEachPageAsync(RegisterKeys.Lists, keys => VisitListsAsync(keys, unused, visit));
+        var walk = new CopyWalk(); // The walk over the objects can be older than the listing of the disk.
+        await node.Registers.ForEachPageAsync(
+            RegisterKeys.Lists, keys => VisitListsAsync(keys, walk, unused, visit), walk);
         (_unused, node.FirstDownloads) = (unused, null);
     }
 
@@ -92,21 +105,31 @@ internal sealed class MetadataReview(BlobNode node)
         }
     }
 
-    private async Task ReviewObjectsAsync(string[] keys, Expiry expiry)
+    private async Task ReviewObjectsAsync(string[] keys, CopyWalk walk, Expiry expiry)
     {
         foreach (var group in keys.Select(RegisterKeys.ParseObject).GroupBy(static key => key.Bucket))
         {
-            // The bucket is read after its objects were seen. So a bucket that is absent now was deleted.
-            var bucket = await node.Catalog.ReadBucketAsync(group.Key);
-            await WriteAllAsync(group.Select(key => ReviewObjectAsync(bucket, key, expiry)));
+            if (_bucket?.Name != group.Key || group.Any(key => key.BucketId != _bucket.Id))
+            {
+                // The bucket is read after its objects were seen. So a bucket that is absent now was deleted.
+                _bucket = await node.Catalog.ReadBucketAsync(group.Key);
+            }
+            await WriteAllAsync(group.Select(key => ReviewObjectAsync(_bucket, key, walk, expiry)));
         }
     }
 
-    private async Task ReviewObjectAsync(Bucket? bucket, ObjectKey key, Expiry expiry)
+    private async Task<ObjectRecord> ReadAsync(ObjectKey key, CopyWalk walk) =>
+        RecordCodec.ReadObject((await node.Registers.ReadAsync(RegisterKeys.OfObject(key), walk)).Payload);
+
+    private async Task ReviewObjectAsync(Bucket? bucket, ObjectKey key, CopyWalk walk, Expiry expiry)
     {
-        var reviewed = await node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
-            ? record.Review(MayRun, node.Members.Voters, needsVote: !node.Placement.IsOn)
-            : ObjectRecord.Empty);
+        var reviewed = await ReadAsync(key, walk);
+        if (reviewed.Running.Count > 0 || key.BucketId != bucket?.Id)
+        {
+            reviewed = await node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
+                ? record.Review(MayRun, node.Members.Voters, needsVote: !node.Placement.IsOn)
+                : ObjectRecord.Empty);
+        }
         if (key.BucketId == bucket?.Id)
         {
             await CancelEndedUploadsAsync(key, reviewed);
@@ -158,15 +181,27 @@ internal sealed class MetadataReview(BlobNode node)
         ? node.Uploads.ContainsKey(upload.Blob)
         : !node.Calls.IsAway(upload.Node, node.Options.CollectInterval);
 
-    private async Task VisitListsAsync(
-        string[] keys, Dictionary<string, UnusedList> unused, Func<ListedBlob, Task> visit)
+    /// <summary>
+    /// The walk can show an owner from before it named a blob. An ordinary read comes after the list was seen, so a
+    /// blob that it lacks has left the owner.
+    /// </summary>
+    private async Task<ObjectRecord> ReadOwnerAsync(IGrouping<ObjectKey, ulong> blobs, CopyWalk walk)
     {
-        // An owner is read after its list was seen, so it has named the blob before. The content of a list is read
-        // after its owner, so the list of a committed blob is complete.
-        var owners = keys.Select(static key => RegisterKeys.ParseList(key).Owner).Distinct().ToList();
-        var records = owners.Zip(await Task.WhenAll(owners.Select(node.Catalog.ReadAsync))).ToDictionary();
+        var record = await ReadAsync(blobs.Key, walk);
+        return blobs.All(record.IsCommitted) ? record : await node.Catalog.ReadAsync(blobs.Key);
+    }
+
+    private async Task VisitListsAsync(
+        string[] keys, CopyWalk walk, Dictionary<string, UnusedList> unused, Func<ListedBlob, Task> visit)
+    {
+        var owners = keys.Select(RegisterKeys.ParseList).ToLookup(static list => list.Owner, static list => list.Blob);
+        var records = owners.Select(static blobs => blobs.Key)
+            .Zip(await Task.WhenAll(owners.Select(blobs => ReadOwnerAsync(blobs, walk)))).ToDictionary();
+
+        // A list is complete if its blob was committed before the walk. A later commit needs no repair by this pass.
+        var lists = await Task.WhenAll(keys.Select(key => node.Registers.ReadAsync(key, walk)));
         List<string> expired = [];
-        foreach (var (key, list) in keys.Zip(await Task.WhenAll(keys.Select(node.Registers.ReadAsync))))
+        foreach (var (key, list) in keys.Zip(lists))
         {
             var (owner, blob) = RegisterKeys.ParseList(key);
             var chunks = list.Payload is { } payload ? RecordCodec.ReadList(payload) : [];

@@ -39,7 +39,7 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             layout = (await node.Placement.ReadAsync())!;
             var owned =
                 Enumerable.Range(0, ChunkTable.Partitions).Where(p => layout.OwnersOf(p).Contains(self)).ToHashSet();
-            var used = await ReadCensusAsync([.. owned.Union(chunks.Select(ChunkTable.PartitionOf))]);
+            var used = await ReadCensusAsync([.. owned.Union(chunks.Select(ChunkTable.PartitionOf))], chunks);
             hasCollected = await disk.CollectAsync(chunks.Where(id => !used.ContainsKey(id)));
             Handover.Begin(layout, wasClosed && disk.HasListedAll, chunks.Where(
                 id => used.GetValueOrDefault(id) > ChunkUse.Deleted && !owned.Contains(ChunkTable.PartitionOf(id))));
@@ -123,16 +123,18 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             && !ledger.Skips.Any(skip => skip.Owner == self);
     }
 
-    private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions)
+    private async Task<Dictionary<ChunkId, ChunkUse>> ReadCensusAsync(List<int> partitions, IReadOnlyList<ChunkId> held)
     {
         Dictionary<ChunkId, ChunkUse> used = [];
         var (voter, wanted) = (ChooseVoter(), CensusPage.BitsOf(partitions));
         var question = new CensusPage(
             default, [.. _lost.Select(static id => KeyValuePair.Create(id, ChunkUse.Committed))], wanted);
         _lost.Clear();
+        var digests = ShareDigests.Of(held, salt: node.NewId());
+        var equalSections = 0UL;
         while (partitions.Count > 0 && !question.IsLast)
         {
-            var request = new ChunkPacket(ChunkMessage.Census, default, question.ToBytes());
+            var request = new ChunkPacket(ChunkMessage.Census, default, (question with { Held = digests }).ToBytes());
             var answer = await node.Calls.CallAsync(voter, request, static () => false);
             if (answer.Status != ChunkStatus.Done || CensusPage.Read(answer.Content) is not { } page)
             {
@@ -143,11 +145,16 @@ internal sealed class SharePass(BlobNode node, DiskReview disk)
             {
                 used[id] = use;
             }
+            equalSections |= page.EqualSections;
             question = new CensusPage(page.Cursor, [], wanted);
             if (page is { Chunks: [], IsLast: false })
             {
                 await node.Actor.DelayAsync(node.Options.RetryAfter);
             }
+        }
+        foreach (var id in held.Where(id => (equalSections & ShareDigests.BitOf(ChunkTable.PartitionOf(id))) != 0))
+        {
+            used[id] = ChunkUse.Committed;
         }
         return used;
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Registers;
+using Synod.Registers.Copies;
 
 namespace Synod.Blobs.Metadata;
 
@@ -139,13 +140,23 @@ public sealed class Catalog
     /// <param name="delimiter">Keys that have it behind the prefix are listed as one name without a record.</param>
     /// <param name="first">The first possible key.</param>
     /// <param name="counts">Selects the records.</param>
-    public async IAsyncEnumerable<(string Name, ObjectRecord? Record)> ListAsync(
-        Bucket bucket, string prefix, string delimiter, string first, Func<ObjectRecord, bool> counts)
+    public IAsyncEnumerable<(string Name, ObjectRecord? Record)> ListAsync(
+        Bucket bucket, string prefix, string delimiter, string first, Func<ObjectRecord, bool> counts) =>
+        ListAsync(bucket, prefix, delimiter, first, counts, shortcut: null);
+
+    /// <summary>Lists the keys with open multipart uploads. It usually reads no other record.</summary>
+    internal IAsyncEnumerable<(string Name, ObjectRecord? Record)> ListMultipartsAsync(
+        Bucket bucket, string prefix, string delimiter, string first) =>
+        ListAsync(bucket, prefix, delimiter, first, static record => record.Multiparts.Count > 0, new MarkedKeys());
+
+    private async IAsyncEnumerable<(string Name, ObjectRecord? Record)> ListAsync(
+        Bucket bucket, string prefix, string delimiter, string first, Func<ObjectRecord, bool> counts,
+        ScanShortcut? shortcut)
     {
         string? listedGroup = null;
         for (var from = Later(BytesOf(prefix), BytesOf(first)); from is not null;)
         {
-            (var keys, from) = await _registers.ScanAsync(RegisterKeys.OfObject(bucket.KeyOf(prefix)), from);
+            (var keys, from) = await _registers.ScanAsync(RegisterKeys.OfObject(bucket.KeyOf(prefix)), from, shortcut);
             var groups = keys.Select(RegisterKeys.ParseObject).GroupBy(key => GroupOf(key.Name) ?? key.Name).ToList();
             foreach (var (group, record) in groups.Zip(await Task.WhenAll(groups.Select(FindAsync))))
             {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Synod.Paxos;
 using Synod.Registers;
+using Synod.Registers.Copies;
 
 namespace Synod.Blobs.Metadata;
 
@@ -9,7 +10,7 @@ namespace Synod.Blobs.Metadata;
 /// of an upload is computed from the record, so that it needs no read before it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CompareAndSet : IChangeFunction
+public sealed class CompareAndSet : IChangeFunction, IRegisterClasses
 {
     internal const ulong AnyVersion = ulong.MaxValue;
 
@@ -39,6 +40,9 @@ public sealed class CompareAndSet : IChangeFunction
 
     /// <inheritdoc/>
     public bool TakesSpace(ReadOnlySpan<byte> change) => change.Length > sizeof(ulong) && !LeavesOnlyUploads(change);
+
+    bool IRegisterClasses.IsMarked(ReadOnlySpan<byte> key, ReadOnlySpan<byte> payload) =>
+        key.StartsWith((byte)RegisterKeys.Objects[0]) && RecordCodec.MayHaveMultiparts(payload);
 
     internal static ulong VersionOf(in RegisterView view) => view.Payload is null ? 0 : view.Version;
 

@@ -103,6 +103,18 @@ internal static class RecordCodec
     /// <summary>Whether a payload is the record of an object with no version and no multipart upload.</summary>
     public static bool HasOnlyUploads(ReadOnlySpan<byte> payload) => payload is [Format, 0, 0, 0, 0, 0, 0, 0, 0, _, ..];
 
+    /// <summary>Whether the record of an object has an open multipart upload, or cannot be read.</summary>
+    public static bool MayHaveMultiparts(ReadOnlySpan<byte> payload)
+    {
+        var r = ByteReader.Over(payload);
+        var isKnown = r.U8() is Format or SettingsFormat;
+        for (var left = r.U32(); left > 0 && !r.IsBad; left--)
+        {
+            SkipVersion(ref r);
+        }
+        return !isKnown || r.U32() > 0 || r.IsBad;
+    }
+
     public static ObjectRecord ReadObject(ReadOnlyMemory<byte>? payload) => payload is not { } bytes
         ? ObjectRecord.Empty
         : bytes.Span is not [SettingsFormat, ..] ? Read(bytes, ReadRecord)
@@ -188,6 +200,29 @@ internal static class RecordCodec
         Tags = Fields(ref r),
         UploadId = Text(ref r),
     };
+
+    /// <summary>Passes the fields of <see cref="ReadVersion"/> without an allocation.</summary>
+    private static void SkipVersion(ref ByteReader r)
+    {
+        SkipTexts(ref r, 1); // Id
+        r.I64();
+        SkipTexts(ref r, 2); // ETag and Inline
+        for (var left = r.U32(); left > 0 && !r.IsBad; left--)
+        {
+            ReadExtent(ref r);
+        }
+        SkipTexts(ref r, 2L * r.U32()); // Headers
+        SkipTexts(ref r, 2L * r.U32()); // Tags
+        SkipTexts(ref r, 1); // UploadId
+    }
+
+    private static void SkipTexts(ref ByteReader r, long count)
+    {
+        for (; count > 0 && !r.IsBad; count--)
+        {
+            r.Skip((int)Math.Min(r.U32(), int.MaxValue));
+        }
+    }
 
     /// <summary>
     /// A draft has no content, so its list of extents holds the fingerprints, each with the blob of its part. A node

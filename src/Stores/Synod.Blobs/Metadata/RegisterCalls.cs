@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Registers;
+using Synod.Registers.Copies;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Metadata;
@@ -18,6 +19,10 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
     private readonly Dictionary<string, Task<bool>> _updates = new(StringComparer.Ordinal);
 
     public Task<RegisterView> ReadAsync(string key) => CallAsync<RegisterView>(end => new Read(key, end));
+
+    /// <summary>Reads a state that can be as old as the walk.</summary>
+    public Task<RegisterView> ReadAsync(string key, CopyWalk walk) =>
+        CallAsync<RegisterView>(end => new Read(key, end) { Walk = walk });
 
     public async Task<bool> WriteAsync(
         string key, ReadOnlyMemory<byte> payload, ulong expected = CompareAndSet.AnyVersion,
@@ -40,14 +45,14 @@ internal sealed class RegisterCalls(IRegisterNode registers, MetadataRelay? rela
         }
     }
 
-    public Task<(string[] Keys, byte[]? Next)> ScanAsync(string prefix, byte[] from) =>
-        CallAsync<(string[], byte[]?)>(end => new Scan(prefix, from, end));
+    public Task<(string[] Keys, byte[]? Next)> ScanAsync(string prefix, byte[] from, ScanShortcut? shortcut = null) =>
+        CallAsync<(string[], byte[]?)>(end => new Scan(prefix, from, end) { Shortcut = shortcut });
 
-    public async Task ForEachPageAsync(string prefix, Func<string[], Task> visit)
+    public async Task ForEachPageAsync(string prefix, Func<string[], Task> visit, CopyWalk? walk = null)
     {
         for (var from = Encoding.UTF8.GetBytes(prefix); from is not null;)
         {
-            (var keys, from) = await ScanAsync(prefix, from);
+            (var keys, from) = await ScanAsync(prefix, from, walk);
             await visit(keys);
         }
     }

@@ -2,6 +2,7 @@ using System.Text;
 using Synod.Blobs.Chunks;
 using Synod.Contracts.Messages;
 using Synod.Registers;
+using Synod.Registers.Copies;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Metadata;
@@ -36,6 +37,10 @@ internal static class RelayPacket
         w.Bytes(key.Span);
         w.Bytes(data.Span);
         w.U8((byte)count);
+        if (request is ScanRequest { Shortcut: MarkedKeys })
+        {
+            w.U8(1); // The predecessor ignores this flag, and lists all keys.
+        }
         return w.Memory;
     }
 
@@ -45,12 +50,13 @@ internal static class RelayPacket
         var r = new ByteReader(packet);
         r.Skip(TicketAt);
         var (answer, kind, key, data, count) = (new Answer(r.U64(), send), (Kind)r.U8(), r.Bytes(), r.Bytes(), r.U8());
+        var shortcut = !r.IsAtEnd && r.Flag() ? new MarkedKeys() : null;
         return r.IsBad ? null : kind switch
         {
             Kind.Read => new Read(key, answer),
             Kind.Change or Kind.ChangeAboveLimit when RegisterKeys.IsWellFormed(Encoding.UTF8.GetString(key.Span)) =>
                 new Change(key, data, answer) { IgnoresMemoryLimit = kind == Kind.ChangeAboveLimit },
-            Kind.Scan when count > 0 => new Scan(key, data, count, answer),
+            Kind.Scan when count > 0 => new Scan(key, data, count, answer) { Shortcut = shortcut },
             _ => null,
         };
     }

@@ -36,6 +36,12 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>The connected peers.</summary>
     public MemberSet Connected { get; private set; }
 
+    /// <summary>The connected peers that understand the messages of this release.</summary>
+    public MemberSet Upgraded { get; private set; }
+
+    /// <summary>Whether no connected peer runs the predecessor.</summary>
+    public bool AreUpgraded => Upgraded == Connected;
+
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
     {
@@ -44,6 +50,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
             (_isUp[place], _isSilent[place]) = (link.Kind == PeerEventKind.LinkUp, false);
             Reachable = Updated(Reachable);
             Connected = Updated(Connected);
+            Upgraded = link.FeatureLevel > LinkLevel.Predecessor
+                ? Updated(Upgraded)
+                : MemberSet.Empty.With(place).ComplementIn(Upgraded);
 
             MemberSet Updated(MemberSet peers) => _isUp[place]
                 ? peers.With(place)

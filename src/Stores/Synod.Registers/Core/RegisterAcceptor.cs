@@ -2,6 +2,7 @@ using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Contents;
+using Synod.Registers.Copies;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Scans;
@@ -47,6 +48,9 @@ internal sealed class RegisterAcceptor(
 
     /// <summary>The digests of the accepted registers, durable or not.</summary>
     public DigestTree Digests => table.Digests;
+
+    /// <summary>The counts and marks of the accepted registers, durable or not.</summary>
+    public RegisterIndex Index => table.Index!;
 
     /// <summary>The memory of the registers, their times to live and their pending removals.</summary>
     public long Bytes => table.Bytes + ((long)expiries.Count * ExpiryBytes) + Tombstones.Bytes;

@@ -112,6 +112,9 @@ internal sealed class RegisterActor
                     Deadline = change.Deadline ?? _context.Now + _context.Options.RequestTimeout,
                 });
                 break;
+            case ReadRequest { Walk: { } walk } known when walk.TryRead(known.Key) is { } state:
+                _context.Inbox.End(known, state);
+                break;
             case ReadRequest read:
                 var hash = KeyHash.Of(read.Key.Span);
                 if (read is WatchRequest { Blockage: null } watch)
@@ -125,6 +128,9 @@ internal sealed class RegisterActor
                 break;
             case TraceRequest trace:
                 _context.Transactions.Traces.Add(_context, trace);
+                break;
+            case ScanRequest { Shortcut: not null } scan:
+                _scans.OfCopy.Add(scan);
                 break;
             case ScanRequest scan:
                 _scans.Add(scan);

@@ -104,4 +104,10 @@ internal enum MessageKind : byte
 
     /// <summary>A Promise that omits its value, because that has the digest of the PrepareKnown.</summary>
     PromiseKnown = 42,
+
+    /// <summary>A Compare whose answer waits for the disk.</summary>
+    Confirm = 50,
+
+    /// <summary>The answer to a Confirm.</summary>
+    Confirmed = 51,
 }

@@ -184,12 +184,14 @@ internal static class MessageWriter
         {
             writer.U64(round);
         }
-        writer.U8((byte)ranges.Length);
-        foreach (var range in ranges)
-        {
-            writer.U32(range.Path);
-        }
+        RangeAnswer.WriteQuestion(writer, ranges);
     }
+
+    public static void Confirm(PacketOutbox outbox, ulong ticket, HashRange[] ranges) =>
+        RangeAnswer.WriteQuestion(Begin(outbox, MessageKind.Confirm, ticket), ranges);
+
+    public static void Confirmed(PacketOutbox outbox, ulong ticket, RangeAnswer answer) =>
+        answer.Write(Begin(outbox, MessageKind.Confirmed, ticket));
 
     public static void Compared(PacketOutbox outbox, ulong ticket, RangeAnswer answer) =>
         answer.Write(Begin(outbox, MessageKind.Compared, ticket));

@@ -225,6 +225,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             case MessageKind.Compared:
                 return RangeAnswer.TryRead(ref reader) is { } answer
                     && catchUp.TryTake(from, ticket, answer with { Page = answer.Page with { Horizon = _horizon } });
+            case MessageKind.Confirm:
+                return scans.OfCopy.TryAnswer(from, ticket, ref reader);
+            case MessageKind.Confirmed:
+                return scans.OfCopy.TryTake(from, ticket, ref reader);
             case MessageKind.Horizons:
                 var horizons = HorizonState.Read(ref reader);
                 if (reader.IsBad || !IsPossible(Ballot.None with { Round = _horizon = horizons.OfAbsent }))

@@ -36,6 +36,15 @@ internal sealed record RangeAnswer(IReadOnlyList<ulong[]?> Digests, ScanPage Pag
         return new RangeAnswer(digests, new ScanPage(entries, IsLast: true));
     }
 
+    public static void WriteQuestion(ByteWriter writer, HashRange[] ranges)
+    {
+        writer.U8((byte)ranges.Length);
+        foreach (var range in ranges)
+        {
+            writer.U32(range.Path);
+        }
+    }
+
     /// <summary>Reads the ranges of a question. Returns null if they are malformed.</summary>
     public static HashRange[]? TryReadQuestion(ref ByteReader reader)
     {

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Registers.Copies;
 using Synod.Registers.Transactions;
 
 namespace Synod.Registers.Requests;
@@ -77,6 +78,9 @@ public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
     /// </summary>
     public virtual bool ReadsTimeToLive => true;
 
+    /// <summary>If set, the result need only include the changes from before the start of this walk.</summary>
+    internal CopyWalk? Walk { get; init; }
+
     internal bool NeedsAge => IsParked && ReadsTimeToLive;
 
     /// <summary>Whether the caller uses the content, so that the read waits for a transaction's outcome.</summary>
@@ -111,6 +115,9 @@ public abstract class ScanRequest(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<by
 
     /// <summary>If set, it gets the keys of the result that have a time to live on this node.</summary>
     internal List<ReadOnlyMemory<byte>>? Expiring { get; init; }
+
+    /// <summary>If set, the node may answer from its own copy.</summary>
+    internal ScanShortcut? Shortcut { get; init; }
 
     /// <summary>Called with the result.</summary>
     /// <param name="keys">The keys.</param>

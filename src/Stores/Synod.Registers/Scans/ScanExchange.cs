@@ -1,6 +1,7 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Contents;
+using Synod.Registers.Copies;
 using Synod.Registers.Core;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
@@ -41,18 +42,29 @@ internal sealed class ScanExchange
         _reads = reads;
         _attempts = new AttemptTable<ScanAttempt>(context.DrawTicket(), () => new ScanAttempt(context.Configuration));
         _continue = Continue;
+        OfCopy = new CopyScans(context, this);
     }
 
+    /// <summary>Takes the scans that this node may answer from its own copy.</summary>
+    public CopyScans OfCopy { get; }
+
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => _attempts.NextDue;
+    public Instant Next => Instant.Min(_attempts.NextDue, OfCopy.Next);
 
     /// <summary>Begins a scan.</summary>
     public void Add(ScanRequest request)
     {
-        var scan = _attempts.Rent();
-        scan.Request = request;
-        scan.Deadline = _context.Now + _context.Options.RequestTimeout;
+        var scan = Rent(request);
         Ask(scan, scan.Repetitions.Begin(_context));
+    }
+
+    /// <summary>Ends a scan that needs no pages of peers.</summary>
+    public void Complete(ScanRequest request, CopyPage page)
+    {
+        var scan = Rent(request);
+        scan.Found.AddRange(page.Found);
+        scan.Last = page.Last;
+        ReadUnproven(scan);
     }
 
     /// <summary>The next registers in this node's acceptor.</summary>
@@ -72,13 +84,8 @@ internal sealed class ScanExchange
             scan.Pages[_context.Configuration.PlaceOf(from)] = page;
             if (_context.Configuration.Quorums.IsPhase1Quorum(scan.Answers))
             {
-                scan.IsMerged = true;
                 Merge(scan);
-                // On a single node, the reads of the merge can end at once, and the last one has then ended the scan.
-                if (_attempts.Find(ticket) is not null)
-                {
-                    EndIfComplete(scan);
-                }
+                ReadUnproven(scan);
             }
         }
     }
@@ -107,6 +114,7 @@ internal sealed class ScanExchange
     /// <param name="persistedUpTo">The last durable record. An acceptor reports durable states only.</param>
     public void Turn(ulong persistedUpTo)
     {
+        OfCopy.Turn(persistedUpTo);
         _attempts.ContinueDue(_context.Now, _continue);
         while (_ownPages.TryPeek(out var own) && own.After <= persistedUpTo)
         {
@@ -118,6 +126,7 @@ internal sealed class ScanExchange
     /// <summary>Fails all scans in progress.</summary>
     public void Stop()
     {
+        OfCopy.TakeAll().ForEach(request => _context.Inbox.Fail(request, RegisterFailure.NotServing));
         while (_attempts.Count > 0)
         {
             Fail(_attempts.Active[0], RegisterFailure.NotServing);
@@ -127,11 +136,20 @@ internal sealed class ScanExchange
     /// <summary>Ends all scans in progress. Those of clients begin again under the next configuration.</summary>
     public void Park(ParkedRequests parked)
     {
+        parked.Reads.AddRange(OfCopy.TakeAll());
         while (_attempts.Count > 0)
         {
             parked.Reads.Add(_attempts.Active[0].Request);
             Release(_attempts.Active[0]);
         }
+    }
+
+    private ScanAttempt Rent(ScanRequest request)
+    {
+        var scan = _attempts.Rent();
+        scan.Request = request;
+        scan.Deadline = _context.Now + _context.Options.RequestTimeout;
+        return scan;
     }
 
     private void Ask(ScanAttempt scan, MemberSet receivers)
@@ -182,7 +200,15 @@ internal sealed class ScanExchange
         {
             scan.Last = null;
         }
+    }
+
+    private void ReadUnproven(ScanAttempt scan)
+    {
+        scan.IsMerged = true;
         scan.ReadsAwaited = scan.Found.Count(static found => !found.Exists);
+        EndIfComplete(scan);
+
+        // On a single node, a read can end at once. The last one then ends the scan.
         for (var place = 0; place < scan.Found.Count && scan.ReadsAwaited > 0; place++)
         {
             var (key, exists) = scan.Found[place];

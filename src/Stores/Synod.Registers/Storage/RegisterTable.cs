@@ -2,6 +2,7 @@ using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
+using Synod.Registers.Copies;
 
 namespace Synod.Registers.Storage;
 
@@ -37,6 +38,9 @@ public sealed class RegisterTable
     /// <summary>The digests of the keys and their accepted ballots.</summary>
     internal DigestTree Digests { get; }
 
+    /// <summary>Learns of each change of a value; null during the recovery.</summary>
+    internal RegisterIndex? Index { get; set; }
+
     /// <summary>The highest round that was ever promised in a register of this table.</summary>
     internal ulong HighestRound { get; private set; }
 
@@ -65,6 +69,7 @@ public sealed class RegisterTable
         ref var leaf = ref _index.Leaf(position.Leaf);
         var (number, keyBytes) = (leaf.Newest[position.Slot], leaf.Keys[position.Slot]);
         var before = _entries[number].Accepted;
+        Index?.Replace(key, _bytes[_entries[number].Value], after: []);
         _entries[number].Accepted = Ballot.None;
         Digests.Update(number, key, before);
         _index.SetNewest(position, number, live: false);
@@ -146,6 +151,7 @@ public sealed class RegisterTable
         Check.That(!promised.IsNone && promised >= accepted && (!accepted.IsNone || value.IsEmpty));
         HighestRound = Math.Max(HighestRound, promised.Round);
         var position = _index.Locate(key);
+        Index?.Replace(key, position.Found ? _bytes[EntryAt(position).Value] : [], value);
         if (!position.Found)
         {
             var added = AddEntry(key, promised, accepted, value);

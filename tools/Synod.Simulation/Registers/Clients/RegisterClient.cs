@@ -1,3 +1,4 @@
+using Synod.Registers.Copies;
 using Synod.Registers.Requests;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Registers.Nodes;
@@ -71,7 +72,10 @@ internal sealed class RegisterClient(RegisterWorld world, int number, Chance cha
     private void Submit(KeyOperation operation) => operation.Process.Node.Submit(operation.Kind switch
     {
         KeyOperationKind.Get => new ReadCall(operation, this),
-        KeyOperationKind.Scan => new ScanCall(operation, this),
+        KeyOperationKind.Scan => new ScanCall(operation, this)
+        {
+            Shortcut = operation.Called % 2 == 0 ? new CopyWalk() : null,
+        },
         _ => new ChangeCall(operation, this),
     });
 

@@ -90,13 +90,19 @@ internal sealed class RegisterDurabilityJudge
                     RequireAccepted(entry.Accepted);
                 }
                 return;
-            case MessageKind.PrepareAll or MessageKind.Compare:
+            case MessageKind.PrepareAll or MessageKind.Compare or MessageKind.Confirm:
                 _passes[(_from, ticket)] = _kind == MessageKind.PrepareAll ? reader.U64() : 0;
                 RangeAnswer.TryReadQuestion(ref reader);
                 return;
             case MessageKind.Compared:
                 RequireMark(_passes[(_to, ticket)]);
                 RangeAnswer.TryRead(ref reader);
+                return;
+            case MessageKind.Confirmed:
+                foreach (var entry in RangeAnswer.TryRead(ref reader)!.Page.Entries)
+                {
+                    RequireAccepted(entry.Accepted);
+                }
                 return;
             case MessageKind.Horizons:
                 // The common horizon is a fact about the cluster, which stays true if this node forgets it.
