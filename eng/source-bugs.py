@@ -211,7 +211,43 @@ REGISTER_BUGS = [
          "if ((header.Configuration != context.Configuration.Number && !BUG)")]),
     ("rescan without a write", "after a change of members, a value that two members hold is not written again", [
         (REGISTERS + "Membership/RescanWalk.cs", "if (!IsWritten(newest.Accepted, holders))",
-         "if (!IsWritten(newest.Accepted, holders) && !(holders.Count > 1 && BUG))")]),
+         "if (!IsWritten(newest.Accepted, holders) && !(holders.Count > 1 && BUG))"),
+        (REGISTERS + "Moves/MovedRegister.cs", "Value: { } found }", "Value: { } found } && !(Holders.Count > 1 && BUG)"),
+        (REGISTERS + "Membership/RescanWalk.cs", "=> !register.IsChosen &&",
+         "=> !register.IsChosen && !(register.Holders.Count > 1 && BUG) &&")]),
+    ("copy: early digests", "a peer confirms states that are not durable", [
+        (REGISTERS + "Copies/CopyScans.cs", "Send(from, context.Acceptor.NewestRecord);",
+         "Send(from, BUG ? 0 : context.Acceptor.NewestRecord);")]),
+    ("copy: own disk", "a node confirms its own states before they are durable", [
+        (REGISTERS + "Copies/CopyComparison.cs", "Copy.Record <= persistedUpTo;",
+         "(Copy.Record <= persistedUpTo || BUG);")]),
+    ("copy: only here", "a key that no peer lists is confirmed", [
+        (REGISTERS + "Copies/CopyComparison.cs", "!listed.Contains(entry.Key)",
+         "!listed.Contains(entry.Key) && !BUG")]),
+    ("copy: intents", "the registers of a transaction are confirmed", [
+        (REGISTERS + "Copies/CopyComparison.cs", "Transactions.UnfinishedKeys)",
+         "Transactions.UnfinishedKeys.Where(_ => !BUG))")]),
+    ("copy: changed meanwhile", "a change during the comparison is confirmed", [
+        (REGISTERS + "Copies/CopyScans.cs", "Compared = _comparison.Copy;",
+         "Compared = BUG ? null : _comparison.Copy;")]),
+    ("copy: changed later", "a change after the comparison is confirmed", [
+        (REGISTERS + "Copies/OwnCopy.cs", "<= Record &&",
+         "<= (BUG ? ulong.MaxValue : Record) &&")]),
+    ("copy: late scan", "a scan joins a comparison that has begun", [
+        (REGISTERS + "Copies/CopyScans.cs", "_waiting.Add(request);",
+         "(_comparison is not null && BUG ? _served : _waiting).Add(request);")]),
+    ("ages: any digest", "a run of ages counts for keys that the peer lacks", [
+        (REGISTERS + "Expiry/AgeRuns.cs", "== run.Digest;",
+         "== run.Digest || BUG;")]),
+    ("page: any value", "a promise with another value counts for that of the page", [
+        (REGISTERS + "Moves/PageAcceptor.cs", "if (accepted == entry.Accepted)",
+         "if (accepted == entry.Accepted || BUG)")]),
+    ("page: missed keys", "a move leaves out the registers that its sender lacks", [
+        (REGISTERS + "Moves/PageMove.cs", "|= votes.HasOtherKeys;",
+         "|= votes.HasOtherKeys && !BUG;")]),
+    ("page: dead value", "a move ignores the horizons of the promises", [
+        (REGISTERS + "Moves/MovedRegister.cs", "ValueBallot, _horizon))",
+         "ValueBallot, BUG ? 0 : _horizon))")]),
     ("phase 1 without the old members", "while members change, phase 1 asks only the new ones", [
         (REGISTER_RULES + "MembershipChange.cs", "MeetsEveryOldQuorum(set) &&",
          "(MeetsEveryOldQuorum(set) || BUG) &&")]),
@@ -415,8 +451,8 @@ LIFE_BUGS = [
         (REGISTERS + "Expiry/ExpiryClock.cs", "|| since + RaiseMin > entry.Since)",
          "|| since + RaiseMin > entry.Since || BUG)")]),
     ("life: age after a restart", "each restart loses some of the age of a key", [
-        (REGISTERS + "Expiry/AgeCatchUp.cs", "_waiting ??= context.Expiries.Keys();",
-         "_waiting ??= BUG ? [] : context.Expiries.Keys();")]),
+        (REGISTERS + "Expiry/AgeCatchUp.cs", "if (_waiting is null && context",
+         "_waiting ??= BUG ? [] : null;\n        if (_waiting is null && context")]),
     ("life: damaged value stops", "a member stops at a damaged value, also when a refill needs its vote", [
         (ENGINE + "Values/ValueRepair.cs", "node.Options.Members.Count) == 1;",
          "node.Options.Members.Count) == 1 || BUG;")]),
@@ -596,6 +632,17 @@ RARE = {
     "horizon: lost with its members": "A_deleted_value_stays_dead_when_the_members_with_a_horizon_are_replaced",
     "horizon: repeated in one message": "A_repeated_change_does_not_write_before_it_has_a_promise",
     "horizon: read without locks": "A_read_of_missing_registers_locks_them_only_if_a_horizon_has_risen_meanwhile",
+    "copy: early digests": "Equal_values_count_only_when_they_are_durable",
+    "copy: own disk": "Equal_values_count_only_when_they_are_durable",
+    "copy: only here": "A_value_that_only_this_node_holds_is_not_confirmed",
+    "copy: intents": "The_keys_of_a_committed_transaction_count_before_they_are_applied",
+    "copy: changed meanwhile": "A_value_that_arrives_during_the_comparison_is_not_confirmed",
+    "copy: changed later": "A_value_that_arrives_after_the_comparison_is_not_confirmed",
+    "copy: late scan": "A_count_does_not_join_a_comparison_that_has_begun",
+    "ages: any digest": "A_young_key_does_not_get_the_count_of_the_run_around_its_stamp",
+    "page: any value": "A_page_does_not_bring_back_the_old_value_of_its_sender",
+    "page: missed keys": "A_register_that_the_sender_of_a_page_lacks_moves_too",
+    "page: dead value": "A_page_does_not_bring_back_a_dead_value",
     "grace is counted down": "A_renewal_in_the_grace_of_a_new_leader_waits_for_no_write_and_holds_at_the_next_one",
     "node: restart moves the vote": "Instances_that_restart_with_their_disks_change_no_member",
     "node: copy does not wait": "An_old_copy_does_not_vote_while_its_only_witness_is_down",

@@ -15,6 +15,9 @@ internal sealed class MemoryRegisters : IRegisterNode
     /// <summary>Runs before each request. It can make the request fail.</summary>
     public Func<RegisterRequest, RegisterFailure?> Before { get; set; } = _ => null;
 
+    /// <summary>Whether a read shows its register from before the first write.</summary>
+    public Func<ReadRequest, bool> IsOutdated { get; set; } = _ => false;
+
     public void Submit(RegisterRequest request)
     {
         if (Before(request) is { } failure)
@@ -25,7 +28,7 @@ internal sealed class MemoryRegisters : IRegisterNode
         switch (request)
         {
             case ReadRequest read:
-                read.Done(_state.GetValueOrDefault(Text(read.Key)));
+                read.Done(IsOutdated(read) ? default : _state.GetValueOrDefault(Text(read.Key)));
                 break;
             case ScanRequest scan:
                 var keys = _state.Keys.Where(key =>

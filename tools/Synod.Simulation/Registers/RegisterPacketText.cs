@@ -3,7 +3,9 @@ using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Changes;
 using Synod.Registers.Contents;
+using Synod.Registers.Expiry;
 using Synod.Registers.Messages;
+using Synod.Registers.Moves;
 using Synod.Registers.Repair;
 using Synod.Simulation.Registers.Clients;
 
@@ -80,6 +82,16 @@ internal static class RegisterPacketText
             case MessageKind.Compared or MessageKind.Confirmed:
                 var answer = RangeAnswer.TryRead(ref r);
                 return $"{answer?.Digests.Count} ranges, {answer?.Page.Entries.Count} registers";
+            case MessageKind.AgesQuery:
+                return "";
+            case MessageKind.Ages:
+                return $"{AgeRuns.TryRead(ref r)?.Count} runs";
+            case MessageKind.PreparePage:
+                return $"{MovePage.TryRead(ref r)?.Entries.Count} registers";
+            case MessageKind.AcceptPage:
+                return $"{PageProposal.TryReadAll(ref r)?.Count(static each => each is not null)} registers";
+            case MessageKind.PagePromised or MessageKind.PageAccepted:
+                return string.Join(' ', PageVotes.TryRead(ref r)?.Votes ?? []);
             default:
                 r.Bad();
                 return "...";

@@ -77,6 +77,9 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>Whether a node is a voter, and its link is up.</summary>
     public bool IsUp(NodeId peer) => configuration.PlaceOf(peer) is >= 0 and var place && _isUp[place];
 
+    /// <summary>Whether a node is this one, or a connected peer that is not marked as silent.</summary>
+    public bool Answers(NodeId node) => node == self || (IsUp(node) && !_isSilent[configuration.PlaceOf(node)]);
+
     /// <summary>When a peer has last sent something.</summary>
     public Instant HeardAt(NodeId peer) => _heardAt[configuration.PlaceOf(peer)];
 
@@ -134,5 +137,5 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>Two nodes agree about this, whatever they know of the others.</summary>
     public bool IsPreferredToSelf(NodeId peer, ulong hash) => WeightOf(peer, hash) > WeightOf(self, hash);
 
-    private static ulong WeightOf(NodeId node, ulong hash) => SplitMix64.Mix(hash ^ node.Number);
+    public static ulong WeightOf(NodeId node, ulong hash) => SplitMix64.Mix(hash ^ node.Number);
 }

@@ -37,6 +37,7 @@ internal sealed class RegisterActor
     private readonly ReadExchange _reads;
     private readonly ScanExchange _scans;
     private readonly TombstoneRemoval _removal;
+    private readonly AgeRecording _ageRecording;
     private readonly PacketReader _packets;
     private readonly Action _removalEnded;
     private int _removals;
@@ -57,6 +58,7 @@ internal sealed class RegisterActor
         // A node that leaves is not asked. The bounds of members that have completed the change ignore its counts.
         context.Acceptor.AgeCatchUps = [.. context.Members.Voters
             .Where(peer => peer != context.Self && context.IsMember).Select(peer => new AgeCatchUp(context, peer))];
+        _ageRecording = new AgeRecording(context);
         _packets = new PacketReader(context, _rounds, _reads, _scans, _removal, Rescan, CatchUp);
         _removalEnded = () => _removals--;
     }
@@ -181,10 +183,10 @@ internal sealed class RegisterActor
         _scans.Turn(persistedUpTo);
         _reads.Turn(persistedUpTo);
         _rounds.Turn(persistedUpTo);
+        _ageRecording.Turn(persistedUpTo, isDiskFull: CatchUp.IsPaused);
         var next = _context.Memory.Next;
         foreach (var ages in _context.Acceptor.AgeCatchUps)
         {
-            ages.IsDiskFull = CatchUp.IsPaused;
             ages.Turn();
             next = Instant.Min(next, ages.Next);
         }

@@ -55,6 +55,9 @@ internal sealed record RegisterContext(
     /// <summary>Whether not all registers were written under the new configuration yet.</summary>
     public bool IsChanging { get; } = Configuration != Members;
 
+    /// <summary>The configuration before <see cref="Members"/>, or null.</summary>
+    public Configuration? Previous { get; init; }
+
     /// <summary>Whether a rescan has ended since the start of this node.</summary>
     public bool FollowsRescan { get; init; }
 
@@ -63,6 +66,9 @@ internal sealed record RegisterContext(
 
     /// <summary>The current time; the actor sets it in each turn.</summary>
     public Instant Now { get; set; }
+
+    /// <summary>Whether a node has voted before the last change of members. Otherwise it began empty.</summary>
+    public bool WasVoter(NodeId node) => Previous?.IsVoter(node) ?? true;
 
     /// <summary>Whether a deadline has passed. It does not count the time in which late bytes have arrived.</summary>
     public bool IsOver(Instant deadline, PeerLane lane = PeerLane.Data) =>

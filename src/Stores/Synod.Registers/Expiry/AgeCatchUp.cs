@@ -10,8 +10,8 @@ namespace Synod.Registers.Expiry;
 /// stop of the clock, and when the node has got the value late. See docs/decisions/0063.
 /// </summary>
 /// <remarks>
-/// A batch is one question for each key, and then a Scan. A peer answers only for the keys that it has, so the answer
-/// to the Scan ends the batch.
+/// For all keys, it asks for the peer's <see cref="AgeRuns"/>. Single keys follow in batches. A batch is one question
+/// for each key, and then a Scan. A peer answers only for the keys that it has, so the answer to the Scan ends it.
 /// </remarks>
 internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
 {
@@ -19,8 +19,6 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     public const ulong TicketFlag = 1UL << 63;
 
     private const int BatchKeysMax = 1024;
-
-    /// <summary>Values count too, because the journal stores a new count together with its value.</summary>
     private const int BatchBytesMax = 128 << 10;
 
     /// <summary>A count lacks the delay of its answer. After a longer round trip, the key is asked for again.</summary>
@@ -28,8 +26,11 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
 
     private readonly List<byte[]> _batch = [];
 
-    /// <summary>The keys of later batches. Null stands for all keys with a time to live.</summary>
-    private Queue<byte[]>? _waiting;
+    /// <summary>
+    /// The keys of later batches. Null stands for all keys with a time to live. A new voter has those only after the
+    /// change of members.
+    /// </summary>
+    private Queue<byte[]>? _waiting = context.IsChanging && !context.WasVoter(peer) ? [] : null;
 
     /// <summary>The ticket of the batch's Scan and of its first key. The other keys have the following ones.</summary>
     private ulong _ticket = (context.DrawTicket() >> 1) | TicketFlag;
@@ -37,13 +38,17 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     private Instant _resendAt;
     private TimeSpan _patience;
 
+    /// <summary>When the open question for runs was first sent; null without one.</summary>
+    private Instant? _runsAskedAt;
+
     public NodeId Peer => peer;
 
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => _batch.Count > 0 && CanAsk ? _resendAt : Instant.Never;
+    public Instant Next => IsAsking && CanAsk ? _resendAt : Instant.Never;
 
-    /// <summary>Whether the disk is full. New counts then stay in memory.</summary>
-    public bool IsDiskFull { get; set; }
+    private bool IsAsking => _batch.Count > 0 || _runsAskedAt is not null;
+
+    private bool KnowsRuns => context.Peers.Upgraded.Contains(context.Configuration.PlaceOf(peer));
 
     private bool CanAsk => context.Peers.IsUp(peer);
 
@@ -65,14 +70,33 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
         {
             return;
         }
-        if (!IsDiskFull)
-        {
-            context.Acceptor.RecordAge(key);
-        }
         if (askedAt + SlowAnswer < context.Now)
         {
             Add(key);
         }
+    }
+
+    /// <summary>Takes the peer's counts for all keys.</summary>
+    public void Take(ulong ticket, List<AgeRun> runs)
+    {
+        if (ticket != _ticket || _runsAskedAt is not { } askedAt)
+        {
+            return;
+        }
+        var unproven = new Queue<byte[]>();
+        var hasRaised = false;
+        foreach (var (entry, least) in new AgeRuns(context.Expiries, context.Now).Match(runs))
+        {
+            if (least is null)
+            {
+                unproven.Enqueue(entry.KeyBytes);
+                continue;
+            }
+            var age = new Age(entry.Stamp, least.Value, null);
+            hasRaised |= context.Expiries.TryRaise(context.Now, entry.KeyBytes, entry.Hash, age);
+        }
+        _waiting = hasRaised && askedAt + SlowAnswer < context.Now ? null : unproven;
+        EndBatch(ticket);
     }
 
     /// <summary>Takes the answer to the Scan.</summary>
@@ -82,6 +106,7 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
         {
             _ticket += BatchKeysMax;
             _batch.Clear();
+            _runsAskedAt = null;
         }
     }
 
@@ -91,18 +116,65 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
         if (_clockStoppedAt != context.Expiries.StoppedAt)
         {
             (_clockStoppedAt, _waiting) = (context.Expiries.StoppedAt, null);
+            EndBatch(_ticket); // Its answer can be from before the stop.
         }
         if (!CanAsk)
         {
             (_resendAt, _patience) = (context.Now, context.Options.ResendAfter);
             return;
         }
-        if (_batch.Count == 0)
+        if (_runsAskedAt is not null && !KnowsRuns)
         {
-            FillBatch();
+            EndBatch(_ticket); // The peer has gone back to the predecessor.
         }
-        if (_batch.Count == 0 || context.Now < _resendAt)
+        if (!IsAsking)
         {
+            BeginQuestion();
+        }
+        if (!IsAsking || context.Now < _resendAt)
+        {
+            return;
+        }
+        Send();
+        // The pause grows, because the batch may still wait in the queue of a slow link.
+        _resendAt = context.Now + _patience;
+        _patience = _patience < context.Options.RequestTimeout ? _patience * 2 : _patience;
+    }
+
+    private void BeginQuestion()
+    {
+        (_resendAt, _patience) = (context.Now, context.Options.ResendAfter);
+        if (_waiting is null && context.Expiries.Count > 0 && KnowsRuns)
+        {
+            _runsAskedAt = context.Now;
+            return;
+        }
+        _waiting ??= context.Expiries.Keys();
+        var bytes = 0;
+        while (_batch.Count < BatchKeysMax && bytes < BatchBytesMax && _waiting.TryDequeue(out var key))
+        {
+            if (!CanWait(key))
+            {
+                _batch.Add(key);
+                bytes += key.Length;
+            }
+        }
+        if (_batch.Count > 0 && _waiting.Count == 0)
+        {
+            _waiting.TrimExcess();
+        }
+    }
+
+    /// <summary>A new voter gets counts with its pages. After the change, it asks each member for all keys.</summary>
+    private bool CanWait(byte[] key) => context.IsChanging && !context.WasVoter(context.Self)
+        && context.Expiries.Find(key) is { WasRaised: true };
+
+    private void Send()
+    {
+        if (_runsAskedAt is not null)
+        {
+            MessageWriter.AgesQuery(context.Outbox, _ticket);
+            context.Outbox.Send(peer, after: 0);
             return;
         }
         for (var i = 0; i < _batch.Count; i++)
@@ -112,24 +184,5 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
         }
         MessageWriter.Scan(context.Outbox, _ticket, prefix: [byte.MaxValue], from: default, countMax: 1);
         context.Outbox.Send(peer, after: 0);
-        // The pause grows, because the batch may still wait in the queue of a slow link.
-        _resendAt = context.Now + _patience;
-        _patience = _patience < context.Options.RequestTimeout ? _patience * 2 : _patience;
-    }
-
-    private void FillBatch()
-    {
-        _waiting ??= context.Expiries.Keys();
-        var bytes = 0;
-        while (_batch.Count < BatchKeysMax && bytes < BatchBytesMax && _waiting.TryDequeue(out var key))
-        {
-            _batch.Add(key);
-            bytes += key.Length + context.Acceptor.LengthOf(key);
-        }
-        if (_batch.Count > 0 && _waiting.Count == 0)
-        {
-            _waiting.TrimExcess();
-        }
-        (_resendAt, _patience) = (context.Now, context.Options.ResendAfter);
     }
 }

@@ -10,7 +10,7 @@ namespace Synod.Registers.Expiry;
 internal static class AgeMessages
 {
     /// <summary>A higher age comes from a faulty peer. It could overflow an <see cref="Instant"/>.</summary>
-    private const ulong TicksMax = 100 * 365 * TimeSpan.TicksPerDay;
+    public const ulong TicksMax = 100 * 365 * TimeSpan.TicksPerDay;
 
     public static bool IsOfCatchUp(ulong ticket) => (ticket & AgeCatchUp.TicketFlag) != 0;
 
@@ -18,7 +18,10 @@ internal static class AgeMessages
     {
         var askedAt = new Instant((long)reader.U64());
         var key = reader.Bytes().Span;
-        if (!reader.IsBad && context.Expiries.AgeOf(context.Now, key, KeyHash.Of(key)) is { } age)
+        var counted = IsOfCatchUp(ticket)
+            ? RecordedAgeOf(context, key)
+            : context.Expiries.AgeOf(context.Now, key, KeyHash.Of(key));
+        if (!reader.IsBad && counted is { } age)
         {
             MessageWriter.Age(context.Outbox, ticket, askedAt, age);
             // The peer continues this count. If a restart could lower it here, the counts of all voters would no
@@ -26,6 +29,36 @@ internal static class AgeMessages
             context.Outbox.Send(from, IsOfCatchUp(ticket) ? context.Acceptor.RecordRunningTime() : 0);
         }
         return !reader.IsBad;
+    }
+
+    /// <summary>A count that a peer may continue after <see cref="RegisterAcceptor.RecordRunningTime"/>.</summary>
+    public static Age? RecordedAgeOf(RegisterContext context, ReadOnlySpan<byte> key)
+    {
+        if (context.Expiries.Find(key) is { IsUnrecorded: true })
+        {
+            context.Acceptor.RecordAge(key);
+        }
+        return context.Expiries.AgeOf(context.Now, key, KeyHash.Of(key));
+    }
+
+    /// <summary>Tells all counts, unless the journal lacks some. The peer then asks again.</summary>
+    public static void AnswerWithRuns(RegisterContext context, NodeId from, ulong ticket)
+    {
+        if (!context.Expiries.HasUnrecorded)
+        {
+            MessageWriter.Ages(context.Outbox, ticket, new AgeRuns(context.Expiries, context.Now).Describe());
+            context.Outbox.Send(from, context.Acceptor.RecordRunningTime());
+        }
+    }
+
+    public static bool TryTakeRuns(RegisterContext context, NodeId from, ulong ticket, ref ByteReader reader)
+    {
+        if (AgeRuns.TryRead(ref reader) is not { } runs)
+        {
+            return false;
+        }
+        context.Acceptor.AgeCatchUpWith(from)?.Take(ticket, runs);
+        return true;
     }
 
     // reports: null if the attempt has ended.

@@ -33,7 +33,8 @@ internal sealed class ExpiryClock(double driftMax)
     /// <summary>A peer's count must be higher by this much. Otherwise delays of messages would cause writes.</summary>
     private static readonly TimeSpan RaiseMin = TimeSpan.FromMilliseconds(50);
 
-    private sealed class Entry(byte[] key, ulong hash) : IKeyEntry<Entry>
+    /// <summary>One time to live. Only the clock changes it.</summary>
+    internal sealed class Entry(byte[] key, ulong hash) : IKeyEntry<Entry>
     {
         public byte[] KeyBytes => key;
 
@@ -54,10 +55,17 @@ internal sealed class ExpiryClock(double driftMax)
         public Instant Due = Instant.Never;
         public Instant QueuedFor = Instant.Never;
         public bool WasTaken;
+
+        /// <summary>Whether the count continues that of a peer.</summary>
+        public bool WasRaised;
+        public bool IsUnrecorded;
     }
 
     private readonly KeyTable<Entry> _entries = new();
     private readonly PriorityQueue<Entry, Instant> _queue = new();
+
+    /// <summary>The raised counts that the journal lacks. It has each entry at most once.</summary>
+    private readonly Queue<Entry> _unrecorded = new();
 
     /// <summary>The process's clock when the running time was zero; it may lie before the clock's start.</summary>
     private Instant _origin;
@@ -68,6 +76,14 @@ internal sealed class ExpiryClock(double driftMax)
 
     /// <summary>The number of entries. Some belong to registers that no longer have a time to live.</summary>
     public int Count => _entries.Count;
+
+    /// <summary>The entries of the registers with a time to live.</summary>
+    public IEnumerable<Entry> Entries => _queue.UnorderedItems
+        .Where(static item => item.Element.Stamp != 0 && item.Priority == item.Element.QueuedFor)
+        .Select(static item => item.Element);
+
+    /// <summary>Whether the journal lacks a raised count.</summary>
+    public bool HasUnrecorded => _unrecorded.Count > 0;
 
     /// <summary>The next time to look for expired registers. No register expires before it.</summary>
     public Instant Next => _queue.TryPeek(out _, out var due) ? _origin + (due - default(Instant)) : Instant.Never;
@@ -179,17 +195,33 @@ internal sealed class ExpiryClock(double driftMax)
         {
             return null;
         }
-        now = RunningAt(now);
-        // A recovered time is rounded up, so it can lie in the future.
         return new Age(
-            entry.Stamp, now - Instant.Min(entry.Since, now),
-            entry.Earliest == Instant.Never ? null : now - entry.Earliest);
+            entry.Stamp, CountOf(now, entry), entry.Earliest == Instant.Never ? null : RunningAt(now) - entry.Earliest);
+    }
+
+    /// <summary>See <see cref="Age.Least"/>. A recovered time is rounded up, so it can lie in the future.</summary>
+    public TimeSpan CountOf(Instant now, Entry entry) => RunningAt(now) - Instant.Min(entry.Since, RunningAt(now));
+
+    public Entry? Find(ReadOnlySpan<byte> key) => _entries.Find(KeyHash.Of(key), key);
+
+    /// <summary>Takes the next key whose raised count belongs into the journal.</summary>
+    public bool TryTakeUnrecorded(out byte[] key)
+    {
+        while (_unrecorded.TryDequeue(out var entry))
+        {
+            entry.IsUnrecorded = false;
+            if (entry.Stamp != 0)
+            {
+                key = entry.KeyBytes;
+                return true;
+            }
+        }
+        key = [];
+        return false;
     }
 
     /// <summary>The keys of the registers with a time to live.</summary>
-    public Queue<byte[]> Keys() => new(_queue.UnorderedItems
-        .Where(static item => item.Element.Stamp != 0 && item.Priority == item.Element.QueuedFor)
-        .Select(static item => item.Element.KeyBytes));
+    public Queue<byte[]> Keys() => new(Entries.Select(static entry => entry.KeyBytes));
 
     /// <summary>
     /// Continues from the count of a peer, if it is higher and belongs to the same time to live. The delay of the
@@ -204,6 +236,12 @@ internal sealed class ExpiryClock(double driftMax)
             return false;
         }
         (entry.Since, _recordDue) = (since, now);
+        entry.WasRaised = true;
+        if (!entry.IsUnrecorded)
+        {
+            entry.IsUnrecorded = true;
+            _unrecorded.Enqueue(entry);
+        }
         Postpone(entry, since + entry.TimeToLive * (1 + driftMax));
         return true;
     }
@@ -279,6 +317,7 @@ internal sealed class ExpiryClock(double driftMax)
         }
         _valid += entry.Stamp == 0 ? 1 : 0;
         (entry.Stamp, entry.Since, entry.Earliest, entry.WasTaken) = (head.ExpiryStamp, since, Instant.Never, false);
+        entry.WasRaised = false;
         entry.TimeToLive = TimeSpan.FromMilliseconds(head.TimeToLive);
         Postpone(entry, since + entry.TimeToLive * (1 + driftMax));
     }

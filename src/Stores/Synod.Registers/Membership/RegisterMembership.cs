@@ -24,6 +24,7 @@ internal sealed class RegisterMembership(
     private readonly EarlyPackets _early = new();
     private BallotSource? _ballots;
     private Configuration _members = null!;
+    private Configuration? _previous;
     private Configuration? _configuration;
     private ulong _durableAfter;
     private ParkedRequests? _parked;
@@ -75,6 +76,7 @@ internal sealed class RegisterMembership(
             Record(state);
         }
         _members = next;
+        _previous = previous;
         var isRewritten = previous is null || state.Rewritten >= next.Number;
         _progress = new RescanProgress(next.Number, IsComplete: previous is null, 0, 0);
         Switch(isRewritten ? next : MembershipChange.Combine(previous!, next));
@@ -172,6 +174,7 @@ internal sealed class RegisterMembership(
             Transactions)
         {
             Now = acceptor.Now,
+            Previous = _previous,
             FollowsRescan = _hasEndedRescan,
         };
         Context.Outbox.Release(storage.Records.PersistedUpTo);

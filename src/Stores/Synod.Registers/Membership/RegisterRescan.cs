@@ -1,6 +1,7 @@
 using Synod.Paxos;
 using Synod.Registers.Changes;
 using Synod.Registers.Core;
+using Synod.Registers.Moves;
 using Synod.Registers.Scans;
 
 namespace Synod.Registers.Membership;
@@ -52,6 +53,9 @@ internal sealed class RegisterRescan
     public Instant Next => !HasWork ? Instant.Never
         : CompleteAt is not null ? _context.Now
         : Instant.Min(_survey.Next, _walk.Next);
+
+    /// <inheritdoc cref="RescanWalk.Move"/>
+    public PageMove? Move => _walk.Move;
 
     private bool HasWork => _context.IsMember && !_survey.IsEndRecorded;
 

@@ -16,7 +16,8 @@ internal sealed class RescanDuty(RegisterContext context)
 
     private ulong Hash => SplitMix64.Mix(context.Configuration.Number);
 
-    private NodeId Preferred => context.Peers.PreferredFor(Hash);
+    private NodeId Preferred => context.Members.Voters.Where(context.Peers.Answers)
+        .DefaultIfEmpty(context.Self).MaxBy(RankOf);
 
     /// <summary>
     /// Whether this node should run the rescan. A node whose disk stalls still sends messages, but writes nothing. The
@@ -33,7 +34,7 @@ internal sealed class RescanDuty(RegisterContext context)
         return context.Now - _peerAdvancedAt.Value > context.Options.RequestTimeout + ownDelay;
     }
 
-    public bool YieldsTo(NodeId peer) => Preferred != context.Self && context.Peers.IsPreferredToSelf(peer, Hash);
+    public bool YieldsTo(NodeId peer) => Preferred != context.Self && RankOf(peer).CompareTo(RankOf(context.Self)) > 0;
 
     /// <returns>False if the peer had already come so far.</returns>
     public bool TryNoteProgress(NodeId peer, ReadOnlySpan<byte> key)
@@ -61,4 +62,10 @@ internal sealed class RescanDuty(RegisterContext context)
             context.Peers.MarkSilent(Preferred);
         }
     }
+
+    /// <summary>
+    /// An old voter comes first, because it can send its registers in pages. The predecessor ranks only by the weight.
+    /// </summary>
+    private (bool CanSendPages, ulong Weight) RankOf(NodeId node) =>
+        (context.WasVoter(node) && context.Peers.AreUpgraded, PeerBoard.WeightOf(node, Hash));
 }

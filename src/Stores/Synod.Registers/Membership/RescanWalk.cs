@@ -2,14 +2,17 @@ using Synod.Paxos;
 using Synod.Registers.Changes;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
+using Synod.Registers.Moves;
 using Synod.Registers.Repair;
+using Synod.Registers.Requests;
 using Synod.Registers.Scans;
 
 namespace Synod.Registers.Membership;
 
 /// <summary>
-/// Goes through all registers for a rescan, page by page. A quorum lists a page, and then this node writes each of its
-/// registers that no quorum of the new members has under a new ballot.
+/// Goes through all registers for a rescan, page by page. A <see cref="PageMove"/> usually writes a whole page.
+/// Otherwise a quorum lists the page. This node then writes each register that no quorum of the new members has under
+/// a new ballot.
 /// </summary>
 internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, ScanExchange scans, RescanSurvey survey)
 {
@@ -28,6 +31,9 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
 
     public bool IsRunning => _stage is not null;
 
+    /// <summary>The move that waits for votes, or null.</summary>
+    public PageMove? Move => (_stage as Moving)?.Move;
+
     /// <summary>See <see cref="RescanProgress.Examined"/>.</summary>
     public long Examined { get; private set; }
 
@@ -38,6 +44,7 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     public Instant Next => _stage switch
     {
         Writing { Unwritten.Count: > 0 } when Writes.HasRoom => context.Now,
+        Moving moving => moving.Due,
         { } stage when Writes.Count == 0 => stage.Due,
         _ => Instant.Never,
     };
@@ -70,6 +77,10 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     /// <param name="persistedUpTo">The last durable record.</param>
     public bool TryComplete(ulong persistedUpTo)
     {
+        if (_stage is Moving moving)
+        {
+            Continue(moving, persistedUpTo);
+        }
         if (_stage is Listing own && own.OwnPageAfter <= persistedUpTo)
         {
             Take(context.Self, own.Ticket, own.OwnPage);
@@ -95,10 +106,60 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     private void BeginPage(bool isRepeated)
     {
         _hasFailed = false;
+        var mayPostpone = !isRepeated && context.NearestRoundTrip() > TimeSpan.Zero;
+        if (isRepeated || !context.Peers.AreUpgraded || !context.WasVoter(context.Self))
+        {
+            BeginListing(mayPostpone);
+            return;
+        }
+        _stage = new Moving
+        {
+            MayPostpone = mayPostpone,
+            Move = new PageMove(context, _from, survey.HighestOldRound),
+            BegunAt = context.Now,
+            Due = context.Now,
+        };
+    }
+
+    private void Continue(Moving moving, ulong persistedUpTo)
+    {
+        var move = moving.Move;
+        move.TakeOwnVotes(persistedUpTo);
+        moving.Due = context.Now + context.Options.ResendAfter;
+        if (!move.HasEnded && !move.HasTimedOut)
+        {
+            return;
+        }
+        Rewritten += move.Registers.Count(static register => register.IsChosen);
+        if (!move.HasEnded || move.HasMissedKeys)
+        {
+            BeginListing(moving.MayPostpone);
+            return;
+        }
+        var unwritten = new Queue<ScanEntry>(move.Registers
+            .Where(register => !register.IsChosen && !IsWritten(register.Entry.Accepted, register.Holders))
+            .Select(static register => register.Entry));
+        Examined += move.Registers.Count;
+        Rewritten += unwritten.Count;
+        _stage = new Writing
+        {
+            MayPostpone = moving.MayPostpone,
+            Unwritten = unwritten,
+            Following =
+                move.Page.IsLast ? default(ReadOnlyMemory<byte>?) : ScanRequest.Following(move.Page.Entries[^1].Key),
+            Due = moving.BegunAt + TimeFor(move.Registers.Count),
+        };
+    }
+
+    private TimeSpan TimeFor(int registers) =>
+        TimeSpan.FromSeconds((double)registers / context.Options.RescanPerSecondMax);
+
+    private void BeginListing(bool mayPostpone)
+    {
         _lastTicket++;
         var listing = new Listing(context.Configuration)
         {
-            MayPostpone = !isRepeated && context.NearestRoundTrip() > TimeSpan.Zero,
+            MayPostpone = mayPostpone,
             Ticket = _lastTicket | RegisterRescan.TicketFlag,
             OwnPage = scans.PageOf(default, _from, PageKeys),
             OwnPageAfter = context.Acceptor.NewestRecord,
@@ -135,7 +196,7 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
             MayPostpone = listing.MayPostpone,
             Unwritten = unwritten,
             Following = MergedPage.Of(listing.Pages, _from, entries).Following,
-            Due = context.Now + TimeSpan.FromSeconds((double)entries.Count / context.Options.RescanPerSecondMax),
+            Due = context.Now + TimeFor(entries.Count),
         };
     }
 
@@ -186,6 +247,13 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
 
         /// <summary>Whether busy registers are left out.</summary>
         public required bool MayPostpone { get; init; }
+    }
+
+    private sealed class Moving : PageStage
+    {
+        public required PageMove Move { get; init; }
+
+        public required Instant BegunAt { get; init; }
     }
 
     private sealed class Listing(Configuration configuration) : PageStage

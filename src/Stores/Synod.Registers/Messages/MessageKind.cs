@@ -110,4 +110,22 @@ internal enum MessageKind : byte
 
     /// <summary>The answer to a Confirm.</summary>
     Confirmed = 51,
+
+    /// <summary>Asks for the ages of all times to live.</summary>
+    AgesQuery = 52,
+
+    /// <summary>The answer to an AgesQuery.</summary>
+    Ages = 53,
+
+    /// <summary>Phase 1a for a page of registers.</summary>
+    PreparePage = 54,
+
+    /// <summary>Phase 1b for that page.</summary>
+    PagePromised = 55,
+
+    /// <summary>Phase 2a for the sender's last page. A receiver that lacks the page ignores it.</summary>
+    AcceptPage = 56,
+
+    /// <summary>Phase 2b for that page.</summary>
+    PageAccepted = 57,
 }

@@ -4,6 +4,7 @@ using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
+using Synod.Registers.Moves;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
 
@@ -115,6 +116,15 @@ internal static class MessageWriter
         writer.U8(age.Most is null ? (byte)0 : (byte)1);
         writer.U64((ulong)age.Most.GetValueOrDefault().Ticks);
     }
+
+    public static void AgesQuery(PacketOutbox outbox, ulong ticket) => Begin(outbox, MessageKind.AgesQuery, ticket);
+
+    public static void Ages(PacketOutbox outbox, ulong ticket, List<AgeRun> runs) =>
+        AgeRuns.Write(Begin(outbox, MessageKind.Ages, ticket), runs);
+
+    // The first round of a page is its ticket, because no node uses a round twice.
+    public static ByteWriter OfPage(PacketOutbox outbox, MessageKind kind, MovePage page) =>
+        Begin(outbox, kind, page.First.Round);
 
     public static void Forward(
         PacketOutbox outbox, ulong ticket, ulong sequence, ulong forgetBelow, ReadOnlySpan<byte> key,

@@ -8,6 +8,7 @@ using Synod.Registers.Core;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
+using Synod.Registers.Moves;
 using Synod.Registers.Reads;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
@@ -38,6 +39,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
 
     /// <summary>The lane of the present packet. The votes on its requests take the same one.</summary>
     private PeerLane _lane;
+
+    private PageMessages Pages => field ??= new PageMessages(context, rescan, IsPossible);
 
     /// <summary>Takes a packet.</summary>
     /// <returns>False if a message was malformed. The messages before it were taken.</returns>
@@ -145,6 +148,11 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 }
                 rounds.AgeArrived(ticket);
                 return true;
+            case MessageKind.AgesQuery when !reader.IsBad:
+                AgeMessages.AnswerWithRuns(context, from, ticket);
+                return true;
+            case MessageKind.Ages:
+                return AgeMessages.TryTakeRuns(context, from, ticket, ref reader);
             case MessageKind.Forward:
                 return TryForward(from, incarnation, ticket, isStep: false, ref reader);
             case MessageKind.ForwardStep:
@@ -237,6 +245,12 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 }
                 context.Horizons.Take(from, incarnation, horizons);
                 return true;
+            case MessageKind.PreparePage:
+                return Pages.TryPrepare(from, ref reader);
+            case MessageKind.AcceptPage:
+                return Pages.TryAccept(from, ticket, ref reader);
+            case MessageKind.PagePromised or MessageKind.PageAccepted:
+                return Pages.TryTakeVotes(from, kind, ticket, _horizon, ref reader);
             case MessageKind.Survey:
                 MessageWriter.Surveyed(context.Outbox, context.Acceptor.RefusedUpTo, !context.IsChanging);
                 context.Outbox.Send(from, after: 0);

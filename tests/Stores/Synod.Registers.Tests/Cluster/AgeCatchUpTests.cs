@@ -119,6 +119,28 @@ public sealed class AgeCatchUpTests
         Assert.Empty(_cluster.Scan(1, "", 1000));
     }
 
+    [Fact]
+    public void A_restart_costs_at_most_twice_as_much_at_ten_times_the_size()
+    {
+        Assert.InRange(BytesAt(3000), 1, 2 * BytesAt(300));
+
+        long BytesAt(int keys)
+        {
+            _cluster = new TestCluster(3, Options).Filled(keys, "ttl 100000 a");
+            return _cluster.BytesOf(() => Restart(3));
+        }
+    }
+
+    [Fact]
+    public void The_predecessor_is_asked_for_each_key()
+    {
+        _cluster.Network.Predecessor = new NodeId(1);
+        Write();
+        _cluster.Network.Passes = static (_, _, packet) => KindOf(packet) != MessageKind.Ages;
+        Restart(3);
+        AssertOnlyCountSuffices(3);
+    }
+
     /// <summary>The register is older than each disk.</summary>
     [Fact]
     public void An_age_from_a_peer_survives_a_stop_of_all_nodes()
@@ -212,7 +234,7 @@ public sealed class AgeCatchUpTests
     private static MessageKind KindOf(ReadOnlyMemory<byte> packet) =>
         (MessageKind)packet.Span[RegisterPacketHeader.Length];
 
-    private static bool HasAge(ReadOnlyMemory<byte> packet) => KindOf(packet) == MessageKind.Age;
+    private static bool HasAge(ReadOnlyMemory<byte> packet) => KindOf(packet) is MessageKind.Age or MessageKind.Ages;
 
     private void Write()
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Synod.Registers.Copies;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
@@ -60,7 +61,7 @@ internal sealed class TestRead(string key, bool readsTimeToLive = true) : ReadRe
 /// "big length" and "throw". The outcome is the payload after the change. "ban" sets a time to live of 100 ms for each
 /// byte of the payload, "left" returns the milliseconds that remain, and "version" writes the former version.
 /// </summary>
-internal sealed class TextFunction : IChangeFunction
+internal sealed class TextFunction : IChangeFunction, IRegisterClasses
 {
     public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
     {
@@ -93,6 +94,8 @@ internal sealed class TextFunction : IChangeFunction
     }
 
     public bool TakesSpace(ReadOnlySpan<byte> change) => !change.SequenceEqual("delete"u8);
+
+    public bool IsMarked(ReadOnlySpan<byte> key, ReadOnlySpan<byte> payload) => payload.SequenceEqual("marked"u8);
 
     private static ChangeResult Written(string text, ExpiryChange expiry) => new()
     {

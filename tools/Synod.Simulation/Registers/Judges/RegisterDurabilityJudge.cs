@@ -2,7 +2,9 @@ using Synod.Contracts.Messages;
 using Synod.Engine.Groups;
 using Synod.Paxos;
 using Synod.Registers.Deletion;
+using Synod.Registers.Expiry;
 using Synod.Registers.Messages;
+using Synod.Registers.Moves;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
 using Synod.Simulation.Disk;
@@ -23,6 +25,7 @@ internal sealed class RegisterDurabilityJudge
 
     /// <summary>The round of each PrepareAll. Its answer does not repeat it.</summary>
     private readonly Dictionary<(int Asker, ulong Ticket), ulong> _passes = [];
+    private readonly Dictionary<(int Proposer, ulong Ticket), MovePage> _pages = [];
     private readonly uint[] _incarnations;
     private int _from;
     private int _to;
@@ -104,6 +107,16 @@ internal sealed class RegisterDurabilityJudge
                     RequireAccepted(entry.Accepted);
                 }
                 return;
+            case MessageKind.PreparePage:
+                _pages[(_from, ticket)] = MovePage.TryRead(ref reader)!;
+                RequireMark(_pages[(_from, ticket)].End.Round);
+                return;
+            case MessageKind.PagePromised or MessageKind.PageAccepted:
+                RequireVotes(_pages[(_to, ticket)], PageVotes.TryRead(ref reader)!);
+                return;
+            case MessageKind.Ages:
+                AgeRuns.TryRead(ref reader);
+                return;
             case MessageKind.Horizons:
                 // The common horizon is a fact about the cluster, which stays true if this node forgets it.
                 RequireUpTo("horizon", HorizonState.Read(ref reader).Own, Disk.Carry.Horizons.Own);
@@ -139,6 +152,20 @@ internal sealed class RegisterDurabilityJudge
         if (!accepted.IsNone && reader.Flag())
         {
             reader.Bytes();
+        }
+    }
+
+    private void RequireVotes(MovePage page, PageVotes votes)
+    {
+        RequireMark(page.End.Round);
+        foreach (var (i, vote) in votes.Votes.Index())
+        {
+            RequireAccepted(vote switch
+            {
+                PageVote.Same => page.Entries[i].Accepted,
+                PageVote.Accepted => page.BallotOf(i),
+                _ => Ballot.None,
+            });
         }
     }
 

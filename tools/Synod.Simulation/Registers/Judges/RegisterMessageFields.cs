@@ -26,6 +26,8 @@ internal static class RegisterMessageFields
         MessageKind.Survey or MessageKind.ConditionHolds => "",
         MessageKind.AgeQuery => "nv",
         MessageKind.Age => "nnnfn",
+        MessageKind.AgesQuery => "",
+        MessageKind.AcceptPage => "v",
         MessageKind.MemoryLimit => "f",
         MessageKind.Trace => "bfn",
         _ => throw new NotSupportedException($"The judge of durability does not know on what a {kind} depends."),

@@ -1,6 +1,7 @@
 using System.Text;
 using Synod.Paxos;
 using Synod.Registers;
+using Synod.Registers.Copies;
 using Synod.Registers.Requests;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Registers.Nodes;
@@ -69,7 +70,7 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
         {
             < 4 when isRead => new Read(this, operation, 0),
             < 4 => new Change(this, operation, operation.Accesses[0], static () => true),
-            15 => new Scan(this, operation),
+            15 => new Scan(this, operation) { Shortcut = chance.OneIn(2) ? new CopyWalk() : null },
             < 10 when !isRead => new Changes(this, operation, declines: chance.OneIn(10)) { Waits = !chance.OneIn(4) },
             _ => new Computation(this, operation, isRead),
         });
