@@ -135,6 +135,7 @@ public sealed class TypedRowTests
     [Fact]
     public void A_command_conflicts_only_if_a_row_or_a_list_that_it_has_seen_changes()
     {
+        Change(state => state.Of<int>()["first"] = 1); // The first writers of a type also compete for its shape.
         var other = Prepare(state => state.Of<int>()["b"] = 1);
         var absent = Prepare(state => state.Of<int>().ContainsKey("a"));
         var counted = Prepare(state => state.Total.Value = state.Of<int>().Count);

@@ -138,13 +138,44 @@ public sealed class ChangedClassTests
         await WriteAsync<Order<CalculatedAmount>>(static order => order.Value = new(200));
         await WriteAsync<Order<Amount>>(static order => order.Value = new(100, 107));
 
-        await Assert.ThrowsAsync<ObjectStoreException>(
-            () => WriteAsync<Order<CalculatedAmount>>(static order => order.Count++));
+        await WriteAsync<Order<CalculatedAmount>>(static order => order.Count++);
+        await WriteAsync<Order<CalculatedAmount>>(static order => order.Value = order.Value with { Net = 101 });
+        Assert.Equal(new(101, 107), await ReadAsync<Amount>());
 
         var other = new TestDatabase();
         await other.Open<Values<Amount>>().WriteAsync(static values => values.Map.SetAsync(1, new(100, 107)));
+        await other.Open<Values<CalculatedAmount>>().WriteAsync(static async values =>
+        {
+            for (var key = 0; key > -600; key--)
+            {
+                await values.Map.SetAsync(key, new(key)); // The entry moves, also to other records.
+            }
+        });
+        var amounts = other.Open<Values<Amount>>();
+        Assert.Equal(new(100, 107), await amounts.ReadAsync(static async values => await values.Map.GetAsync(1)));
+        Assert.Equal(new(-1, -1.19m), await amounts.ReadAsync(static async values => await values.Map.GetAsync(-1)));
+    }
+
+    [Fact]
+    public async Task An_object_can_change_after_a_clock_has_changed_what_its_struct_calculates()
+    {
+        await WriteAsync<Order<Deadline>>(static order => order.Value = new(1));
+        Deadline.Today = 2;
+
+        await WriteAsync<Order<Deadline>>(static order => order.Value = new(3));
+
+        Assert.Equal(new(3), await ReadAsync<Deadline>());
+    }
+
+    [Fact]
+    public async Task A_struct_may_calculate_a_reference_but_not_replace_a_stored_one()
+    {
+        await WriteAsync<Order<CalculatedLinks>>(static order => order.Value = new(new(new Order())));
+        await WriteAsync<Order<CalculatedLinks>>(static order => order.Count++);
+        await WriteAsync<Order<Links>>(static order => order.Value = order.Value with { Last = new(new Order()) });
+
         await Assert.ThrowsAsync<ObjectStoreException>(
-            () => other.Open<Values<CalculatedAmount>>().WriteAsync(static values => values.Map.SetAsync(2, new(1))));
+            () => WriteAsync<Order<CalculatedLinks>>(static order => order.Count++));
     }
 
     private Task WriteAsync<TRoot>(Action<TRoot> change)
@@ -168,6 +199,20 @@ public sealed class ChangedClassTests
     private readonly record struct CalculatedAmount(decimal Net)
     {
         public decimal Gross => Net * 1.19m;
+    }
+
+    private readonly record struct Deadline(int Day)
+    {
+        public static int Today { get; set; }
+
+        public bool IsOverdue => Day < Today;
+    }
+
+    private readonly record struct Links(Ref<Order>? First, Ref<Order>? Last);
+
+    private readonly record struct CalculatedLinks(Ref<Order>? First)
+    {
+        public Ref<Order>? Last => First;
     }
 
     private class Order

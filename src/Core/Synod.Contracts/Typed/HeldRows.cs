@@ -16,6 +16,7 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
     private readonly Rows _before = before;
     private Rows _present = before;
     private ReadObjects? _read = notesAll ? new(json) : null;
+    private EarlierRows? _earlier;
     private bool _hasSkipped;
 
     /// <summary>Whether the heirs of unknown properties depend on objects that were not noted.</summary>
@@ -34,6 +35,7 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
         _read ??= read.Unknown is null ? null : new(json);
         _read?.Note(key, format, read.Value, read.Unknown ?? []);
         _hasSkipped |= _read is null && !JsonPlace.IsExact(format.Type);
+        NoteIfCalculating(key, format);
         return read.Value;
     }
 
@@ -46,6 +48,10 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
         if (stored is not null && Has(key) is null && codec.UnknownIn(key, stored, format) is [_, ..] unknown)
         {
             (_read ??= new(json)).Note(key, format, null, unknown);
+        }
+        if (stored is not null && Has(key) is null)
+        {
+            NoteIfCalculating(key, format);
         }
         _held[key] = new Held(value, format, null);
         _unlisted.Add(key);
@@ -82,6 +88,12 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
     {
         var changed = Changed();
         var whole = _read is { HasUnknown: true } ? WithUnknown(Parsed(changed), runOn) : null;
+        if (_earlier is not null)
+        {
+            var rows = changed.Select((row, i) => (row.Key, row.Held?.Format, Json: whole?[i] ?? row.Json)).ToList();
+            _earlier.KeepIn(rows);
+            whole = rows.ConvertAll(static row => row.Json);
+        }
         List<(RowKey Key, Row? Row)> changes = new(changed.Count + OwnRows.Count);
         foreach (var (key, held, own) in changed)
         {
@@ -90,6 +102,14 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
         changes.AddRange(codec.Changes);
         changes.AddRange(OwnRows);
         return changes;
+    }
+
+    private void NoteIfCalculating(RowKey key, RowFormat format)
+    {
+        if (Array.Exists(json.Shapes.Of(format.Type), static value => value.Role == PropertyRole.Calculated))
+        {
+            (_earlier ??= new(_before, json, codec)).Note(key, format);
+        }
     }
 
     private List<(RowKey Key, Held? Held, byte[] Json)> Changed()

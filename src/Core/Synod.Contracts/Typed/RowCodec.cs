@@ -52,9 +52,9 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
     {
         json.Stored.EnumsOf(own, format.Type, format.Version).ForEach(value => Enums.Add(key, value));
         var shape = TableShape.KeyOf(format, json);
-        if (rows.Find(shape) is null && !(_shapes ??= []).Exists(each => each.Key == shape))
+        if (rows.Find(shape) is null)
         {
-            _shapes.Add((shape, ShapeJson.RowOf(TableShape.Of(format, json))));
+            Store(shape, TableShape.Of(format, json));
         }
         var version = format.WrittenVersionIn(rows);
         if (version == format.Version)
@@ -69,9 +69,27 @@ internal sealed class RowCodec(Rows rows, StateJson json, Func<RowKey, Row?>? de
         return json.Stored.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
     }
 
+    /// <summary>Records that a format has <see cref="ShadowedValues"/>, by a shape without roles.</summary>
+    public void StoreOutline(RowFormat format)
+    {
+        var shape = TableShape.Of(format, json);
+        Store(
+            TableShape.KeyOf(format, json.Shapes.OutlineChecksumOf(format.Type)),
+            shape with { Values = TypeShapes.OutlineOf(shape.Values) });
+    }
+
     private static Row Known(RowKey key, Row row, RowFormat format) =>
         row.Upgrades <= format.Version ? row : throw new StateFormatException(
             $"A newer version of the application has written {key}. {RowFormat.NoWayBack}");
+
+    /// <summary>The command depends on the absence. A second write would date the shape after its first rows.</summary>
+    private void Store(RowKey key, TableShape shape)
+    {
+        if ((depend ?? rows.Find)(key) is null && !(_shapes ??= []).Exists(each => each.Key == key))
+        {
+            _shapes.Add((key, ShapeJson.RowOf(shape)));
+        }
+    }
 
     private RowWriters WritersOf(Row row, RowFormat format) => new(TableHistory.Of(rows, format, json), row);
 }

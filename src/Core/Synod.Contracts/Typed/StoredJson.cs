@@ -113,6 +113,10 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
     public bool IsSame(object? value, byte[] json, Type type) =>
         JsonNode.DeepEquals(Parse(Verified(value, plain.Write(value, type), type)), Parse(json));
 
+    /// <summary>Whether the type writes exactly the JSON that it has read.</summary>
+    public bool GivesAgain(byte[] json, Type type) =>
+        TryReadQuickly(json, type, null, out var value) && WriteWithNulls(value, type).AsSpan().SequenceEqual(json);
+
     public List<StoredEnum> EnumsOf(byte[] json, Type type, uint upgrades) => HasEnums(type)
         ? StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), plain.ContractOf(type), HasEnums), _ => upgrades)
         : [];

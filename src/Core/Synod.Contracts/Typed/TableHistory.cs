@@ -84,9 +84,15 @@ internal sealed class TableHistory
         }
         // A shape is stored before its rows, except those of earlier releases and of the running transaction.
         var last = row.Stamp > 0 && row.Stamp >= DescribedSince ? row.Stamp : ulong.MaxValue;
-        return _entries.Where(each => each.Stored.Upgrades.Length >= first && each.Stamp <= last)
+        return _entries.Where(each => each.Stored.Upgrades.Length >= first)
+            .Where(each => each.Stamp <= last || !each.Stored.HasRoles)
             .Select(each => each.Renamed.Find(path)).OfType<ValueShape>();
     }
+
+    /// <summary>Whether the value at a path can come from a version that has not said if it calculates it.</summary>
+    public bool LacksRole(string path, Row row) =>
+        (row.Stamp > 0 && Array.TrueForAll(_entries, each => each.Stamp > row.Stamp))
+        || At(path, row).Any(static value => value.Role == PropertyRole.Unknown);
 
     private sealed record Entry(TableShape Stored, TableShape Renamed, ulong Stamp);
 }

@@ -23,8 +23,10 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
         format.Name, Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf), json.Shapes.Of(format.Type),
         format.Id?.Invoke().Kind);
 
-    public static RowKey KeyOf(RowFormat format, StateJson json) => new(RowKey.Shapes, string.Create(
-        CultureInfo.InvariantCulture, $"{format.Name}/{format.Version}/{json.Shapes.ChecksumOf(format.Type):x8}"));
+    public static RowKey KeyOf(RowFormat format, StateJson json) => KeyOf(format, json.Shapes.ChecksumOf(format.Type));
+
+    public static RowKey KeyOf(RowFormat format, uint checksum) => new(
+        RowKey.Shapes, string.Create(CultureInfo.InvariantCulture, $"{format.Name}/{format.Version}/{checksum:x8}"));
 
     /// <summary>The shapes in which rows of a table were written. The release 0.2.0 has stored none.</summary>
     public static IEnumerable<TableShape> StoredIn(Rows rows, string name) =>

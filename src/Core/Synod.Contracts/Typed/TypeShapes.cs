@@ -21,6 +21,13 @@ internal sealed class TypeShapes(JsonSerializerContext context)
     /// <summary>The checksum that the release 0.3.0 has for the type. Kept answers name their command by it.</summary>
     public uint OutlineChecksumOf(Type type) => Describe(type).OutlineChecksum;
 
+    /// <summary>What the release 0.3.0 stores of a shape.</summary>
+    public static ValueShape[] OutlineOf(IEnumerable<ValueShape> values) =>
+    [
+        .. values.Where(static value => value.Role != PropertyRole.SetOnly)
+            .Select(static value => new ValueShape(value.Path, value.Type, value.IsRequired, value.Members)),
+    ];
+
     /// <summary>The kind of a collection that can drop or reorder the items of a list; otherwise null.</summary>
     public static string? OrderOf(Type? collection) => collection?.Name.Split('`')[0] switch
     {
@@ -71,9 +78,7 @@ internal sealed class TypeShapes(JsonSerializerContext context)
     {
         List<ValueShape> values = [];
         Add(values, new("$", PropertyRole.Stored, context.Options.NumberHandling, []), type, null);
-        var outline = values.Where(static value => value.Role != PropertyRole.SetOnly)
-            .Select(static value => new ValueShape(value.Path, value.Type, value.IsRequired, value.Members));
-        return new([.. values], ChecksumOf(values), ChecksumOf(outline));
+        return new([.. values], ChecksumOf(values), ChecksumOf(OutlineOf(values)));
     }
 
     private void Add(List<ValueShape> all, Position at, Type type, PropertyModel? model)

@@ -120,7 +120,9 @@ internal static class Upkeep
             var hasRows = format.Part is null ? table.Count > 0 : table.Find(format.Part) is not null;
             if (hasRows && TableHistory.Of(work.Rows, format, work.Json).DescribedSince is null)
             {
-                work.Put(TableShape.KeyOf(format, work.Json), ShapeJson.RowOf(TableShape.Of(format, work.Json)));
+                var key = TableShape.KeyOf(format, work.Json);
+                work.Reads.Add(key); // A command can store it meanwhile, and its revision must then stay.
+                work.Put(key, ShapeJson.RowOf(TableShape.Of(format, work.Json)));
             }
         }
     }

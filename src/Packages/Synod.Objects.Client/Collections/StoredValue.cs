@@ -43,9 +43,9 @@ internal readonly record struct StoredValue<T>
             }
             var again = reader;
             var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
-            if (ReferenceList.Current.Check is { } check)
+            if (ReferenceList.Current.ChecksTypes)
             {
-                ObjectJson.PartsOf(typeof(T), JsonNode.Parse(ref again)).ForEach(check);
+                ObjectJson.CheckHolds(typeof(T), JsonNode.Parse(ref again));
             }
             return new(value);
         }

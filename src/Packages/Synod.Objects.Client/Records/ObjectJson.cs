@@ -61,7 +61,12 @@ internal static class ObjectJson
             if (!GivesAgain(value, json.Span))
             {
                 references.HasOtherForm = true;
-                CheckParts(json, type, references, NarrowedTypes.Check);
+                // The check reads parts again. Their unknown properties must not count as those of the record.
+                new ReferenceList(references.All, static each => each) { ChecksTypes = true }.Use(() =>
+                {
+                    CheckHolds(ContractOf(type), JsonNode.Parse(json.Span));
+                    return JsonSerializer.Deserialize(json.Span, ContractOf(type), Options);
+                });
             }
             return value;
         }
@@ -71,18 +76,19 @@ internal static class ObjectJson
         }
     }
 
+    /// <summary>Makes sure that a type holds all of a stored value.</summary>
+    /// <exception cref="JsonException">It would round a number, or drop an item.</exception>
+    public static void CheckHolds(Type type, JsonNode? stored) => PartsOf(type, stored).ForEach(NarrowedTypes.Check);
+
     public static List<JsonPlace> PartsOf(Type type, JsonNode? stored) =>
         JsonPlace.AllOf(stored, Options.GetTypeInfo(type));
 
-    /// <summary>Refuses the change of an object in which a struct would overwrite a stored value.</summary>
-    /// <exception cref="ObjectStoreException">The struct calculates another value for the property.</exception>
-    public static void CheckNotOverwritten(Tracked changed)
-    {
-        if (changed is { Stored: { } stored, StoredReferences: { HasOtherForm: true } references })
-        {
-            CheckParts(stored.Json, changed.Value!.GetType(), references, CheckCalculated);
-        }
-    }
+    /// <summary>Gives a written object other properties. The names of its enums stay at the end.</summary>
+    public static byte[] Replace(ReadOnlySpan<byte> written, JsonNode properties) =>
+    [
+        .. JsonSerializer.SerializeToUtf8Bytes(properties, Options),
+        .. written[written.TrimEnd(EnumNames.Digits).Length..],
+    ];
 
     /// <summary>Makes sure that an object will be read as the same class.</summary>
     /// <exception cref="ArgumentException">
@@ -96,31 +102,6 @@ internal static class ObjectJson
             throw new ArgumentException(
                 $"{reference} needs [JsonDerivedType(typeof({value.Name}), \"a name\")], because a reference to it leads to a "
                 + $"{value.Name}.");
-        }
-    }
-
-    /// <summary>The check reads parts again. Their unknown properties must not count as those of the record.</summary>
-    private static void CheckParts(ReadOnlyMemory<byte> json, Type type, ReferenceList read, Action<JsonPlace> check) =>
-        new ReferenceList(read.All, static each => each) { Check = check }.Use(() =>
-        {
-            PartsOf(ContractOf(type), JsonNode.Parse(json.Span)).ForEach(check);
-            return JsonSerializer.Deserialize(json.Span, ContractOf(type), Options);
-        });
-
-    private static void CheckCalculated(JsonPlace place)
-    {
-        // The number of a reference differs at each write.
-        var calculated = place.Contract.Properties.Where(property => property.Get is not null
-            && !JsonPlace.IsRead(property, place.Contract)
-            && !property.PropertyType.IsDefined(typeof(StoredReferenceAttribute)));
-        foreach (var name in calculated.Select(place.StoredNameOf).OfType<string>())
-        {
-            if (!JsonNode.DeepEquals(place.Node[name], place.Rewrite()![name]))
-            {
-                throw new ObjectStoreException(
-                    $"The change would overwrite the stored {name}, because {place.Contract.Type} calculates another "
-                    + "value. Give the property a setter to keep the value, or [JsonIgnore] to remove it.");
-            }
         }
     }
 
@@ -146,7 +127,7 @@ internal static class ObjectJson
     }
 
     /// <summary>Returns the first class of a hierarchy that names its derived classes, or the class itself.</summary>
-    private static Type ContractOf(Type type)
+    public static Type ContractOf(Type type)
     {
         var contract = type;
         for (var each = type; each is not null; each = each.BaseType)

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Synod.Contracts.Typed;
 using Synod.Objects.Client.Sessions;
 
 namespace Synod.Objects.Client.Records;
@@ -60,8 +59,8 @@ internal sealed class ReferenceList(IEnumerable<Tracked> known, Func<Tracked, Tr
     /// <summary>False if a record is read with this list.</summary>
     public bool IsWritten { get; set; }
 
-    /// <summary>Compares each part of a stored value with its type, also in collections; null for no check.</summary>
-    public Action<JsonPlace>? Check { get; init; }
+    /// <summary>Whether the values in collections are compared with their types while they are read.</summary>
+    public bool ChecksTypes { get; init; }
 
     /// <summary>Whether the class writes other JSON than the record that was read with this list.</summary>
     public bool HasOtherForm { get; set; }

@@ -266,10 +266,10 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             if (tracked.Stored is not { } stored || IsChanged(stored, tracked, json, references.All))
             {
                 UnknownProperties.CheckKept(tracked.StoredReferences, references);
-                ObjectJson.CheckNotOverwritten(tracked);
                 changes.Add((tracked, json, references.All));
             }
         }
+        CalculatedStructs.KeepIn(changes);
         return changes;
     }
 

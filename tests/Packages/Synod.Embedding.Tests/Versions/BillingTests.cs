@@ -14,7 +14,7 @@ public sealed partial class BillingTests
         """[{"Path":"$","Type":"object"},{"Path":"$.Net","Type":"Decimal","IsRequired":true},"""
         + """{"Path":"$.Gross","Type":"Decimal"}]""";
 
-    private const string ReleasedShape = $$"""{"Name":"bills","Upgrades":[],"Values":{{ReleasedValues}}}""";
+    internal const string ReleasedShape = $$"""{"Name":"bills","Upgrades":[],"Values":{{ReleasedValues}}}""";
 
     private readonly TestState<Books<Bill>> _first = new();
 
