@@ -26,12 +26,26 @@ internal sealed class RecordStore(IKeys keys)
     public async Task<string?> WriteAsync(
         string key, string? etag, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
-        var expected = string.IsNullOrEmpty(etag)
-            ? await ReserveAsync(key, cancellation).ConfigureAwait(false)
-            : StoredRecord.RevisionOf(etag);
         var value = StoredRecord.NewValue(content.Span);
-        var written = await ReplaceAsync(key, expected, value, cancellation).ConfigureAwait(false);
-        return written is { } revision ? StoredRecord.ETagOf(revision) : null;
+        if (!string.IsNullOrEmpty(etag))
+        {
+            return StoredRecord.RevisionOf(etag) is { } revision
+                ? await StoreAsync(key, revision, value, cancellation).ConfigureAwait(false)
+                : null;
+        }
+        // The late end of a deletion can remove the placeholder. That is no conflict, because there is still no record.
+        for (var attempt = 1; attempt <= AttemptsMax; attempt++)
+        {
+            if (await ReserveAsync(key, cancellation).ConfigureAwait(false) is not { } reserved)
+            {
+                return null;
+            }
+            if (await StoreAsync(key, reserved, value, cancellation).ConfigureAwait(false) is { } created)
+            {
+                return created;
+            }
+        }
+        return null;
     }
 
     /// <summary>Deletes the record with this ETag. Without an ETag, there must be no record.</summary>
@@ -51,17 +65,35 @@ internal sealed class RecordStore(IKeys keys)
         {
             return true;
         }
-        // A missing key would not show which of two callers has deleted it. A placeholder does.
-        var placeholder = StoredRecord.NewPlaceholder();
-        if (await ReplaceAsync(key, expected, placeholder, cancellation).ConfigureAwait(false) is not { } revision)
+        if (expected is not { } revision)
         {
             return false;
         }
-        // This only frees space, so every outcome is acceptable, and a cancellation must not hide the success.
-        var removal = new KeyTransaction().IfRevision(key, revision).Delete(key);
-        await keys.CommitAsync(removal, CancellationToken.None).ConfigureAwait(false);
-        return true;
+        // A missing key would not show which of two callers has deleted it. A placeholder does.
+        var placeholder = StoredRecord.NewPlaceholder();
+        var result = await ReplaceAsync(key, revision, placeholder, cancellation).ConfigureAwait(false);
+        if (result is Done replaced)
+        {
+            // This only frees space, so every outcome is acceptable, and a cancellation must not hide the success.
+            await RemoveAsync(key, replaced.Revision, CancellationToken.None).ConfigureAwait(false);
+        }
+        else if (result is NotDone { IsConflict: false })
+        {
+            // A full store refuses even a placeholder. Without this, grains could never free its space.
+            result = await RemoveAsync(key, revision, cancellation).ConfigureAwait(false);
+        }
+        return RevisionOf(result, $"the deletion of {key}") is not null;
     }
+
+    /// <summary>Returns null after a conflict, and throws after any other failure.</summary>
+    private static long? RevisionOf(ChangeResult result, string change) => result switch
+    {
+        NotDone { IsConflict: true } => null,
+        NotDone refused => throw new OrleansException($"Synod has not stored {change}: {refused.Reason}"),
+        OutcomeUnknown unknown => throw new OrleansException(
+            $"It is unknown whether Synod has stored {change}, so read it again: {unknown.Reason}"),
+        _ => result.EnsureDone().Revision,
+    };
 
     private static long? RevisionOfPlaceholder(KeyEntry entry) =>
         StoredRecord.Of(entry) is null ? entry.Revision : null;
@@ -97,35 +129,35 @@ internal sealed class RecordStore(IKeys keys)
             : result.EnsureDone().Revision;
     });
 
-    /// <summary>Returns the new revision; null if the key does not have the expected one, or none is given.</summary>
-    private async Task<long?> ReplaceAsync(
-        string key, long? expected, StoredValue value, CancellationToken cancellation)
+    private Task<ChangeResult> RemoveAsync(string key, long revision, CancellationToken cancellation) =>
+        keys.CommitAsync(new KeyTransaction().IfRevision(key, revision).Delete(key), cancellation);
+
+    /// <summary>Returns the new ETag; null if the key does not have this revision.</summary>
+    private async Task<string?> StoreAsync(string key, long revision, byte[] value, CancellationToken cancellation)
     {
-        if (expected is not { } revision)
-        {
-            return null;
-        }
-        string? doubt = null;
-        for (var attempt = 1; attempt <= AttemptsMax; attempt++)
+        var result = await ReplaceAsync(key, revision, value, cancellation).ConfigureAwait(false);
+        return RevisionOf(result, $"the {value.Length} bytes of {key}") is { } written
+            ? StoredRecord.ETagOf(written)
+            : null;
+    }
+
+    /// <summary>Repeats a conditional write while its outcome is unknown.</summary>
+    private async Task<ChangeResult> ReplaceAsync(
+        string key, long revision, StoredValue value, CancellationToken cancellation)
+    {
+        var first = await keys.CompareAndSetAsync(key, revision, value, cancellation).ConfigureAwait(false);
+        for (var attempt = 2; first is OutcomeUnknown && attempt <= AttemptsMax; attempt++)
         {
             switch (await keys.CompareAndSetAsync(key, revision, value, cancellation).ConfigureAwait(false))
             {
                 case Done done:
-                    return done.Revision;
+                    return done;
                 case NotDone { Current: [var current] } when current.Value == value:
-                    return current.Revision; // The value has the id of this write, so an earlier attempt stored it.
-                case NotDone { IsConflict: true } when doubt is null:
-                    return null;
-                case NotDone refused when doubt is null:
-                    throw new OrleansException(
-                        $"Synod has not stored the {value.Bytes.Length} bytes of {key}: {refused.Reason}");
-                case OutcomeUnknown unknown:
-                    doubt = unknown.Reason;
-                    break;
+                    return new Done(current.Revision); // The value has the id of this write.
                 default:
-                    break; // The doubt remains, because another writer may have replaced an earlier attempt.
+                    break; // The outcome stays unknown, because another writer may have replaced an earlier attempt.
             }
         }
-        throw new OrleansException($"The outcome of a change of {key} is unknown, so read it again: {doubt}");
+        return first;
     }
 }

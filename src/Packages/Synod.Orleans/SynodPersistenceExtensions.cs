@@ -19,14 +19,14 @@ namespace Orleans.Hosting;
 /// </summary>
 public static class SynodPersistenceExtensions
 {
-    // These lie outside the prefix of the list of silos, because an operator may delete that list.
-    private const string GrainsPrefix = "grains.orleans/";
-    private const string RemindersPrefix = "reminders.orleans/";
+    // These follow any prefix. Otherwise the deletion of a list of silos with the same prefix would delete all grains.
+    private const string GrainsFolder = "grains.orleans/";
+    private const string RemindersFolder = "reminders.orleans/";
 
     /// <summary>Stores the state of grains that name no storage provider.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="prefix">The prefix of the keys. Services with different ids can share it.</param>
-    public static ISiloBuilder AddSynodGrainStorageAsDefault(this ISiloBuilder builder, string prefix = GrainsPrefix) =>
+    /// <param name="prefix">A text before the usual keys, such as <c>shop/</c>.</param>
+    public static ISiloBuilder AddSynodGrainStorageAsDefault(this ISiloBuilder builder, string prefix = "") =>
         builder.AddSynodGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, prefix);
 
     /// <summary>
@@ -35,16 +35,15 @@ public static class SynodPersistenceExtensions
     /// </summary>
     /// <param name="builder">The silo.</param>
     /// <param name="name">The name by which grains ask for it. It is part of the keys, so never change it.</param>
-    /// <param name="prefix">The prefix of the keys. Services with different ids can share it.</param>
-    public static ISiloBuilder AddSynodGrainStorage(
-        this ISiloBuilder builder, string name, string prefix = GrainsPrefix)
+    /// <param name="prefix">A text before the usual keys, such as <c>shop/</c>.</param>
+    public static ISiloBuilder AddSynodGrainStorage(this ISiloBuilder builder, string name, string prefix = "")
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        ArgumentNullException.ThrowIfNull(prefix);
         builder.Services.AddGrainStorage(name, (provider, _) => new GrainStorage(
             new RecordStore(KeysOf(provider, nameof(AddSynodGrainStorage))),
-            $"{RootOf(provider, prefix)}{KeyText.Of(name)}/",
+            $"{RootOf(provider, prefix + GrainsFolder)}{KeyText.Of(name)}/",
             provider.GetKeyedService<IGrainStorageSerializer>(name)
                 ?? provider.GetRequiredService<IGrainStorageSerializer>(),
             provider.GetRequiredService<IActivatorProvider>()));
@@ -53,13 +52,13 @@ public static class SynodPersistenceExtensions
 
     /// <summary>Turns reminders on, and stores them.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="prefix">The prefix of the keys. Services with different ids can share it.</param>
-    public static ISiloBuilder UseSynodReminderService(this ISiloBuilder builder, string prefix = RemindersPrefix)
+    /// <param name="prefix">A text before the usual keys, such as <c>shop/</c>.</param>
+    public static ISiloBuilder UseSynodReminderService(this ISiloBuilder builder, string prefix = "")
     {
         ArgumentNullException.ThrowIfNull(builder);
-        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        ArgumentNullException.ThrowIfNull(prefix);
         builder.AddReminders().Services.AddSingleton<IReminderTable>(provider => new ReminderTable(
-            KeysOf(provider, nameof(UseSynodReminderService)), RootOf(provider, prefix),
+            KeysOf(provider, nameof(UseSynodReminderService)), RootOf(provider, prefix + RemindersFolder),
             provider.GetRequiredService<ILogger<ReminderTable>>()));
         return builder;
     }

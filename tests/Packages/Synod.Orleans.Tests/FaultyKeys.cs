@@ -10,6 +10,12 @@ internal sealed class FaultyKeys(IKeys real) : IKeys
     /// <summary>What happens to the next conditional writes, which get no answer. Null lets one pass.</summary>
     public Queue<Func<Func<Task>, Task>?> Faults { get; } = [];
 
+    /// <summary>The same for the next transactions, which remove keys.</summary>
+    public Queue<Func<Func<Task>, Task>?> RemovalFaults { get; } = [];
+
+    /// <summary>Runs before a conditional write, with its expected revision.</summary>
+    public Func<long, Task> BeforeWrite { get; set; } = static _ => Task.CompletedTask;
+
     public int FailingLists { get; set; }
 
     public static Task LoseAnswer(Func<Task> send) => send();
@@ -28,14 +34,8 @@ internal sealed class FaultyKeys(IKeys real) : IKeys
     public async Task<ChangeResult> CompareAndSetAsync(
         string key, long expectedRevision, StoredValue value, CancellationToken cancellationToken)
     {
-        var send = () => real.CompareAndSetAsync(key, expectedRevision, value, cancellationToken);
-        _sent.Add(send);
-        if (!Faults.TryDequeue(out var fault) || fault is null)
-        {
-            return await send();
-        }
-        await fault(send);
-        return new OutcomeUnknown("no answer");
+        await BeforeWrite(expectedRevision);
+        return await SendAsync(() => real.CompareAndSetAsync(key, expectedRevision, value, cancellationToken), Faults);
     }
 
     public Task<KeySnapshot> ListAsync(KeyRange range, CancellationToken cancellationToken) => FailingLists-- > 0
@@ -46,7 +46,7 @@ internal sealed class FaultyKeys(IKeys real) : IKeys
         real.GetAsync(key, cancellationToken);
 
     public Task<ChangeResult> CommitAsync(KeyTransaction transaction, CancellationToken cancellationToken) =>
-        real.CommitAsync(transaction, cancellationToken);
+        SendAsync(() => real.CommitAsync(transaction, cancellationToken), RemovalFaults);
 
     public Task<ChangeResult> DeleteAsync(KeyRange range, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
@@ -60,4 +60,15 @@ internal sealed class FaultyKeys(IKeys real) : IKeys
 
     public IAsyncEnumerable<KeyChange> WatchAsync(
         KeyRange range, long fromRevision, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    private async Task<ChangeResult> SendAsync(Func<Task<ChangeResult>> send, Queue<Func<Func<Task>, Task>?> faults)
+    {
+        _sent.Add(send);
+        if (!faults.TryDequeue(out var fault) || fault is null)
+        {
+            return await send();
+        }
+        await fault(send);
+        return new OutcomeUnknown("no answer");
+    }
 }

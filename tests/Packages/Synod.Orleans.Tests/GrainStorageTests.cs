@@ -98,6 +98,20 @@ public sealed class GrainStorageTests : IAsyncLifetime
         Assert.False((await ReadAsync()).RecordExists);
     }
 
+    [Fact]
+    public async Task The_late_end_of_a_clear_is_no_conflict_for_the_next_write()
+    {
+        var cart = await AddAsync(await ReadAsync(), "pen");
+        _keys.RemovalFaults.Enqueue(remove =>
+        {
+            _keys.BeforeWrite = expected => expected > 0 ? remove() : Task.CompletedTask;
+            return Task.CompletedTask;
+        });
+        await ClearAsync(cart);
+        await AddAsync(cart, "ink");
+        Assert.Equal(["ink"], (await ReadAsync()).State);
+    }
+
     [Theory]
     [InlineData(1_600_000)]
     [InlineData(5_000_000)]

@@ -83,6 +83,33 @@ public sealed class HostingTests
     }
 
     [Fact]
+    public async Task Silos_grains_and_reminders_stay_apart_below_one_prefix()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(
+            1, static node => node.RequestTimeout = TimeSpan.FromMinutes(1));
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(cluster.Client);
+        builder.UseOrleans(static silo => silo
+            .UseSynodClustering("shop/").AddSynodGrainStorageAsDefault("shop/").UseSynodReminderService("shop/")
+            .ConfigureEndpoints(IPAddress.Loopback, TestPorts.Take(), TestPorts.Take()));
+        using var host = builder.Build();
+        var ada = GrainId.Create("user", "ada");
+        await host.Services.GetRequiredService<IGrainStorage>().WriteStateAsync("age", ada, new GrainState<int>(36));
+        await host.Services.GetRequiredService<IReminderTable>()
+            .UpsertRow(new ReminderEntry { GrainId = ada, ReminderName = "pay" });
+
+        await host.Services.GetRequiredService<IMembershipTable>()
+            .DeleteMembershipTableEntriesAsync("default", CancellationToken.None);
+
+        Assert.Equal(
+            [
+                "shop/grains.orleans/default/Default/user/ada/age",
+                $"shop/reminders.orleans/default/{ada.GetUniformHashCode():x8}/user/ada/pay",
+            ],
+            (await cluster.Client.Keys.ListAsync(KeyRange.All)).Entries.Select(static entry => entry.Key));
+    }
+
+    [Fact]
     public void Without_a_cluster_the_error_names_the_missing_call()
     {
         var builder = Host.CreateApplicationBuilder();

@@ -63,6 +63,15 @@ public sealed class ReminderTableTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_range_that_wraps_has_all_reminders_of_several_pages()
+    {
+        var grains = Enumerable.Range(0, 600).Select(static number => GrainId.Create("user", $"{number}")).ToList();
+        await Task.WhenAll(grains.Select(grain => Table().UpsertRow(ReminderOf(grain))));
+        var rows = await Table().ReadRows(uint.MaxValue / 2, uint.MaxValue / 2);
+        Assert.Equal(grains.Order(), rows.Reminders.Select(static row => row.GrainId).Order());
+    }
+
+    [Fact]
     public async Task The_stored_format_is_read_beside_a_foreign_key_and_after_a_failed_attempt()
     {
         const string stored = "v1 0123456789abcdef0123456789abcdef\n"

@@ -1,0 +1,77 @@
+using Orleans.Runtime;
+using Synod.Client;
+
+namespace Synod.Orleans.Tests;
+
+/// <summary>The records of grains and reminders in a store that has little space.</summary>
+public sealed class QuotaTests : IAsyncLifetime
+{
+    private const int RecordsPerQuota = 32;
+
+    private static readonly byte[] Content = new byte[32 * 1024];
+
+    private SynodTestCluster _cluster = null!;
+    private FaultyKeys _keys = null!;
+    private RecordStore _records = null!;
+
+    public async Task InitializeAsync()
+    {
+        _cluster = await SynodTestCluster.StartAsync(1, static node =>
+        {
+            node.StoreBytesMax = RecordsPerQuota * Content.Length;
+            node.RequestTimeout = TimeSpan.FromMinutes(1);
+        });
+        _keys = new FaultyKeys(_cluster.Client.Keys);
+        _records = new RecordStore(_keys);
+    }
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task History_does_not_fill_the_store_and_an_etag_survives_its_compaction()
+    {
+        var idle = await WriteAsync("idle");
+        string? busy = null;
+        for (var write = 0; write < 3 * RecordsPerQuota; write++)
+        {
+            busy = await WriteAsync("busy", busy);
+        }
+        await Assert.ThrowsAsync<SynodException>(
+            async () => await _cluster.Client.Keys.WatchAsync(KeyRange.All, fromRevision: 1).FirstAsync());
+        await WriteAsync("idle", idle);
+    }
+
+    [Fact]
+    public async Task A_full_store_deletes_a_record_but_only_with_its_etag()
+    {
+        var stale = await WriteAsync("cart");
+        var etag = await WriteAsync("cart", stale);
+        await FillAsync();
+
+        Assert.False(await _records.DeleteAsync("cart", stale, default));
+        Assert.True(await _records.DeleteAsync("cart", etag, default));
+        Assert.Null(await _cluster.Client.Keys.GetAsync("cart"));
+    }
+
+    [Fact]
+    public async Task A_deletion_in_a_full_store_is_unknown_if_its_answer_is_lost()
+    {
+        var etag = await WriteAsync("cart");
+        await FillAsync();
+
+        _keys.RemovalFaults.Enqueue(FaultyKeys.LoseAnswer);
+        var error = await Assert.ThrowsAsync<OrleansException>(() => _records.DeleteAsync("cart", etag, default));
+        Assert.Contains("is unknown", error.Message);
+    }
+
+    private async Task<string> WriteAsync(string key, string? etag = null) =>
+        Assert.IsType<string>(await _records.WriteAsync(key, etag, Content, default));
+
+    private Task<OrleansException> FillAsync() => Assert.ThrowsAsync<OrleansException>(async () =>
+    {
+        for (var record = 0; record < 10 * RecordsPerQuota; record++)
+        {
+            await WriteAsync($"other/{record}");
+        }
+    });
+}
