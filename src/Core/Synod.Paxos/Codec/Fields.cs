@@ -11,6 +11,9 @@ namespace Synod.Paxos.Codec;
 /// </summary>
 internal abstract class Fields
 {
+    // An element of five bytes takes over ten times as much memory, so the limit of a frame alone allows gigabytes.
+    private const int ListLengthMax = 1 << 20;
+
     public abstract ulong Of(ulong number);
 
     public abstract Value Of(Value value);
@@ -63,7 +66,7 @@ internal abstract class Fields
         where T : struct
     {
         items ??= [];
-        var count = Of((uint)items.Count);
+        var count = (int)AtMost(ListLengthMax, (ulong)items.Count, "list's length");
         // The count reserves no memory, because it can come from a faulty peer.
         List<T> passed = [];
         while (passed.Count < count)

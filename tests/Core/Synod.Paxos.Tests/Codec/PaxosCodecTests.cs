@@ -76,7 +76,9 @@ public sealed class PaxosCodecTests
     [InlineData("017F", "kind 127 is unknown")]
     [InlineData("01010000", "Further bytes")]
     [InlineData("010303020109", "incomplete")]
-    [InlineData("01150000000000FFFFFFFF0F", "incomplete")] // Four billion entries.
+    [InlineData("01150000000000FFFFFFFF0F", "length is at most")] // Four billion entries.
+    [InlineData("01150000000000818040", "at most 1048576, not 1048577")]
+    [InlineData("01150000000000808040", "incomplete")]
     [InlineData("012901010129", "kind 41")] // A sender inside a sender.
     [InlineData("0101FFFFFFFFFFFFFFFF7F0101", "round is at most")]
     [InlineData("014B0103", "3 is no Vote")]
