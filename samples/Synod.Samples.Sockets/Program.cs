@@ -20,8 +20,8 @@ if (args is not ["1" or "2" or "3", { Length: <= ValueLengthMax } wish, ..]
 var cluster = Configuration.OfMajority(3);
 var self = cluster.Voters[args[0][0] - '1'];
 
-// The store has two files, so a crash during a write leaves the previous state.
-using var directory = new LockedDirectory(Directory.CreateDirectory($"paxos-{self}.synod").FullName);
+// A crash during a write leaves the previous state. A damaged state stops the process, because it may hold a promise.
+using var directory = new LockedDirectory($"paxos-{self}.synod");
 using var disk = directory.OpenDisk();
 var store = new AlternatingStore(disk, "member");
 var durable = store.State is { } saved ? PaxosCodec.Decode<MemberState>(saved.ToArray()) : default;
