@@ -18,6 +18,12 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
     public const int Accepted = 4;
     public const int Collect = 5;
     public const int ConditionalAccept = 6;
+
+    /// <summary>It has the fields of a conditional Accept, and is one if it uses a promise.</summary>
+    public const int PatchedAccept = 7;
+
+    /// <summary>In a patch: the base lacks the last letter of the value. Otherwise the two are equal.</summary>
+    private const ulong AppendsFlag = 1 << 15;
     private const int LettersMax = 5;
 
     // After a restart a counter continues above its mark, so rounds are either near 0 or near a multiple of this.
@@ -56,6 +62,15 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
 
     public ConditionalAccept AsConditionalAccept(ulong code) => new(AsAccept(code), BallotAt(code, 16));
 
+    public ulong AsPatched(ulong accept, Ballot baseBallot, Value baseValue) => accept | ((ulong)PatchedAccept << 44)
+        | (CodeOf(baseBallot) << 16) | (baseValue == ValueAt(accept) ? 0 : AppendsFlag);
+
+    public ulong AsWhole(ulong patched) =>
+        From(patched) > 0 ? Of(AsConditionalAccept(patched), From(patched)) : Of(AsAccept(patched));
+
+    public ReadOnlySpan<byte> BaseValueOf(ulong patched) =>
+        ValueAt(patched)!.Value.Span[..^((patched & AppendsFlag) == 0 ? 0 : 1)];
+
     public Reply AsReply(ulong code) => new(
         Kind(code) == Promise ? ReplyKind.Promise : ReplyKind.Accepted, voters[From(code) - 1], BallotOf(code),
         Ballot.None, BallotAt(code, 24), ValueAt(code));
@@ -77,6 +92,7 @@ internal sealed class RegisterCodes(IReadOnlyList<NodeId> voters, IReadOnlyList<
             + (BallotAt(code, 24) is { IsNone: false } next ? $", prepares {Name(next)}" : ""),
         ConditionalAccept => $"{Describe(Of(AsAccept(code)))}, if it holds nothing"
             + (BallotAt(code, 16) is { IsNone: false } basis ? $" above {Name(basis)}" : ""),
+        PatchedAccept => $"{Describe(AsWhole(code))}, as a patch of {Name(BallotAt(code, 16))}",
         Promise when ValueAt(code) is { } value =>
             $"Promise {Name(BallotOf(code))}, accepted {value} at {Name(BallotAt(code, 24))}",
         Promise => $"Promise {Name(BallotOf(code))}, holds nothing",

@@ -27,6 +27,13 @@ public static class RegisterProperties
     public static Property<RegisterWorld> PromiseIsNeverLowered { get; } = Property.AlwaysStep<RegisterWorld, bool>(
         "a promise is never lowered", static _ => false, static (_, world) => !world.PromiseFell);
 
+    /// <summary>A patch gives an acceptor the proposed value, and a restart gives it that value again.</summary>
+    internal static Property<RegisterWorld> PatchesAreExact { get; } = Property.AlwaysStep<RegisterWorld, bool>(
+        "a patch gives the proposed value", static _ => false, static (_, world) => !world.ValueIsWrong);
+
+    internal static Property<RegisterWorld> SomeBaseIsMissing { get; } = Property.Sometimes<RegisterWorld>(
+        "an acceptor lacks the base of a patch", world => world.BaseIsMissing);
+
     /// <summary>The properties that must hold in every world.</summary>
     public static IReadOnlyList<Property<RegisterWorld>> All { get; } =
         [OneChain, OneValuePerBallot, ReadsAreCurrent, OnlyChosenIsConfirmed, PromiseIsNeverLowered];

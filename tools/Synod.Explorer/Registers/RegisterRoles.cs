@@ -16,6 +16,9 @@ public class RegisterAcceptor(NodeId self)
     /// <summary>What the acceptor holds. After a removal only the floor is left.</summary>
     public RegisterState State => _held ?? _floor.Absent;
 
+    /// <summary>Its disk, in a world with patches.</summary>
+    internal PatchJournal? Journal { get; set; }
+
     /// <summary>Phase 1b.</summary>
     public Reply Step(in Prepare prepare)
     {
@@ -61,6 +64,7 @@ public class RegisterAcceptor(NodeId self)
         writer.WriteNumber(_floor.Round);
         writer.Write(_held.HasValue);
         _held?.Write(writer);
+        Journal?.Write(writer);
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
@@ -68,6 +72,7 @@ public class RegisterAcceptor(NodeId self)
     {
         _floor = new RegisterFloor(reader.ReadNumber());
         _held = reader.ReadBool() ? RegisterState.Read(ref reader) : null;
+        Journal?.Read(ref reader);
     }
 
     /// <summary>Replaces the state.</summary>

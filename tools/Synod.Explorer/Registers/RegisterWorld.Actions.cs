@@ -16,6 +16,7 @@ public sealed partial class RegisterWorld
     private const int BeginCollection = 9;
     private const int AskAcceptor = 10;
     private const int AskProposer = 11;
+    private const int RestartAcceptor = 12;
 
     /// <inheritdoc/>
     public void ListActions(ActionList actions)
@@ -46,6 +47,7 @@ public sealed partial class RegisterWorld
         }
         for (var place = 0; place < _acceptors.Length; place++)
         {
+            ListRestarts(actions, place);
             if (_readFrom is not null)
             {
                 actions.Add(new WorldAction(ReadFrom, place, 0));
@@ -125,6 +127,8 @@ public sealed partial class RegisterWorld
                 _clients[process].Pending = default;
                 _proposers[process].Restart(_proposers[process].Mark);
                 return true;
+            case RestartAcceptor:
+                return Restart(action);
             case DeliverToAcceptor:
                 return StepAcceptor(process, action.Argument);
             case DeliverToProposer:
@@ -184,17 +188,19 @@ public sealed partial class RegisterWorld
     private void Propose(int proposer)
     {
         var (value, preparesNext) = NextProposal(proposer);
+        var (baseBallot, baseValue) = (_proposers[proposer].ValueBallot, _proposers[proposer].Value);
         var accept = _proposers[proposer].Propose(value, preparesNext);
         _history.Propose(accept);
-        _pool.Send(_codes.Of(accept));
+        SendAccept(_codes.Of(accept), baseBallot, baseValue);
     }
 
     private void ProposeConditionally(int proposer, ulong promise)
     {
         var (value, preparesNext) = NextProposal(proposer);
+        var (baseBallot, baseValue) = (_proposers[proposer].ValueBallot, _proposers[proposer].Value);
         var request = _proposers[proposer].ProposeConditionally(value, preparesNext);
         _history.Propose(request.Accept);
-        _pool.Send(_codes.Of(request, RegisterCodes.From(promise)));
+        SendAccept(_codes.Of(request, RegisterCodes.From(promise)), baseBallot, baseValue);
     }
 
     private void StepProposer(int proposer, ulong code, bool isConditional = false)
@@ -218,9 +224,15 @@ public sealed partial class RegisterWorld
 
     private bool StepAcceptor(int place, ulong code)
     {
-        var promised = _acceptors[place].State.Promised;
-        var changed = Answer(place, code);
-        _seen |= _acceptors[place].State.Promised < promised ? Wonders.PromiseFell : Wonders.None;
+        var before = _acceptors[place].State;
+        var isPatch = RegisterCodes.Kind(code) == RegisterCodes.PatchedAccept;
+        var changed = isPatch ? AnswerPatch(place, code) : Answer(place, code);
+        var after = _acceptors[place].State;
+        if (after.AcceptedBallot != before.AcceptedBallot)
+        {
+            _acceptors[place].Journal?.Add(after, isPatch);
+        }
+        _seen |= after.Promised < before.Promised ? Wonders.PromiseFell : Wonders.None;
         return changed;
     }
 
@@ -254,7 +266,11 @@ public sealed partial class RegisterWorld
             default:
                 return acceptor.Step(new Collect(_codes.BallotOf(code), Floor: 0));
         }
-        var changed = before != acceptor.State;
+        return SendReply(reply) || before != acceptor.State;
+    }
+
+    private bool SendReply(in Reply reply)
+    {
         if (reply.Kind == ReplyKind.Nack)
         {
             // A refusal that arrives late has the same effect as a request that arrives late.
@@ -262,9 +278,9 @@ public sealed partial class RegisterWorld
             {
                 _proposers[_codes.ProposerOf(reply.Ballot)].Step(reply);
             }
-            return changed || _options.Refusals;
+            return _options.Refusals;
         }
-        return _pool.Send(_codes.Of(reply)) || changed;
+        return _pool.Send(_codes.Of(reply));
     }
 
     private void StepReader(int place)

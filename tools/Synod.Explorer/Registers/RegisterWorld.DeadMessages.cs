@@ -39,7 +39,7 @@ public sealed partial class RegisterWorld
         {
             RegisterCodes.Prepare => !(isCurrent && _options.Refusals && node.Phase == ProposerPhase.Preparing)
                 && !Array.Exists(_acceptors, each => each.State.Promised < ballot),
-            RegisterCodes.Accept or RegisterCodes.ConditionalAccept =>
+            RegisterCodes.Accept or RegisterCodes.ConditionalAccept or RegisterCodes.PatchedAccept =>
                 !(isCurrent && _options.Refusals && node.Phase == ProposerPhase.Proposing)
                 && !Array.Exists(
                     _acceptors, each => each.State.Promised <= ballot && each.State.AcceptedBallot != ballot),

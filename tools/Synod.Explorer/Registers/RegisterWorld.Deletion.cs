@@ -24,11 +24,14 @@ public sealed partial class RegisterWorld
     /// </summary>
     private void Exchange(int proposer, params ReadOnlySpan<int> kinds)
     {
+        static int KindOf(ulong code) =>
+            RegisterCodes.Kind(code) == RegisterCodes.PatchedAccept ? RegisterCodes.Accept : RegisterCodes.Kind(code);
+
         foreach (var kind in kinds)
         {
             ulong[] sent = [.. Enumerable.Range(0, _pool.Count).Select(i => _pool[i])];
             foreach (var code in sent.Where(
-                code => RegisterCodes.Kind(code) == kind && _codes.ProposerOf(_codes.BallotOf(code)) == proposer))
+                code => KindOf(code) == kind && _codes.ProposerOf(_codes.BallotOf(code)) == proposer))
             {
                 if (RegisterCodes.From(code) > 0)
                 {

@@ -13,6 +13,10 @@ public sealed partial class RegisterWorld
 
     internal bool PromiseFell => _seen.HasFlag(Wonders.PromiseFell);
 
+    internal bool ValueIsWrong => _seen.HasFlag(Wonders.WrongValue);
+
+    internal bool BaseIsMissing => _seen.HasFlag(Wonders.BaseMissing);
+
     internal bool ReadIsKnown => _seen.HasFlag(Wonders.Read);
 
     internal bool NeedsOneRoundTrip => _seen.HasFlag(Wonders.OneRoundTrip);
@@ -46,6 +50,11 @@ public sealed partial class RegisterWorld
                 return new WorldEvent("gives up, the result is unknown", action.Process);
             case Crash:
                 return new WorldEvent("crashes and restarts", action.Process, EventMark.Crashes);
+            case RestartAcceptor:
+                var (begun, read) = CheckpointOf(action);
+                return new WorldEvent(
+                    $"restarts from a checkpoint that began after record {begun}, and has record {read}", acceptorLane,
+                    EventMark.Crashes);
             case DeliverToAcceptor:
                 var from = RegisterCodes.Kind(action.Argument) == RegisterCodes.Collect
                     ? Lanes.Count - 1

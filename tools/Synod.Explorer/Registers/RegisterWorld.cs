@@ -8,8 +8,8 @@ namespace Synod.Explorer.Registers;
 /// give up, try again and crash. Messages stay in the network, so each can arrive late, repeatedly or never.
 /// </summary>
 /// <remarks>
-/// Acceptors write immediately, so their crashes have no effect. Questions that change no acceptor (reads, and those of
-/// a collection) are one step: the question, the answer and its arrival.
+/// Acceptors write immediately, so their crashes matter only for the replay of patches. Questions that change no
+/// acceptor (reads, and those of a collection) are one step: the question, the answer and its arrival.
 /// </remarks>
 public sealed partial class RegisterWorld : ISymmetricWorld
 {
@@ -50,6 +50,8 @@ public sealed partial class RegisterWorld : ISymmetricWorld
         Read = 4,
         OneRoundTrip = 8,
         PromiseFell = 16,
+        WrongValue = 32,
+        BaseMissing = 64,
     }
 
     /// <summary>Creates the world in its initial state.</summary>
@@ -95,6 +97,7 @@ public sealed partial class RegisterWorld : ISymmetricWorld
         for (var place = 0; place < _acceptors.Length; place++)
         {
             _acceptors[place] = _options.MakeAcceptor(_options.Configuration.Voters[place]);
+            _acceptors[place].Journal = _options.MakeJournal?.Invoke();
         }
         for (var i = 0; i < _proposers.Length; i++)
         {

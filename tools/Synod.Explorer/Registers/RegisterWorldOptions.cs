@@ -51,6 +51,9 @@ public sealed record RegisterWorldOptions
     /// <summary>Creates an acceptor.</summary>
     public Func<NodeId, RegisterAcceptor> MakeAcceptor { get; init; } = self => new RegisterAcceptor(self);
 
+    /// <summary>If it is set, values travel and are stored as patches, and acceptors restart.</summary>
+    internal Func<PatchJournal>? MakeJournal { get; init; }
+
     /// <summary>Creates a proposer.</summary>
     public Func<NodeId, Configuration, RegisterNode> MakeProposer { get; init; } =
         (self, configuration) => new RegisterNode(self, configuration);
