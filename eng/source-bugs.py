@@ -163,6 +163,12 @@ REGISTER_BUGS = [
          "        key.Proposer.Abandon();\n        table.Queue(key);")]),
     ("promise of a deleted key forgotten", "a deleted register is removed without raising the floor", [
         (REGISTERS + "Core/RegisterAcceptor.cs", "if (next != _floor)", "if (next != _floor && !BUG)")]),
+    ("patch of another base", "an acceptor applies a patch to whatever value it holds", [
+        (REGISTER_RULES + "PatchRule.cs", "held == patch.Base;", "(held == patch.Base || BUG);")]),
+    ("patch not replayed", "a restart skips the patches of the journal", [
+        (REGISTER_RULES + "PatchRule.cs", "held >= ballot)", "held >= ballot || BUG)")]),
+    ("read of another ballot", "a read returns its node's value, although the peers have proved another ballot", [
+        (REGISTERS + "Reads/ReadExchange.cs", "holder.AcceptedBallot == ballot;", "holder.AcceptedBallot == ballot || BUG;")]),
     ("register accepted too early", "an acceptance leaves before it is durable", [
         (REGISTERS + "Messages/PacketReader.cs",
          "MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);\n"

@@ -24,9 +24,9 @@ public sealed class RedisFullDiskTests(ITestOutputHelper output)
         Assert.Matches("^[0-9]+$", client.Ask("LOCK report me 600000"));
 
         await disk.FillAsync();
-        var value = new string('x', 1_000_000);
+        string[] values = [new('x', 1_000_000), new('y', 1_000_000)]; // An unchanged value would take no space.
         Assert.Contains(
-            Enumerable.Range(0, WritesMax).Select(_ => client.Ask("SET", "filler", value)),
+            Enumerable.Range(0, WritesMax).Select(i => client.Ask("SET", "filler", values[i % 2])),
             static answer => answer.StartsWith("-MISCONF ", StringComparison.Ordinal));
 
         Assert.Equal("\"1\"", client.Ask("GET a"));

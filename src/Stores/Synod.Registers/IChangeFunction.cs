@@ -7,7 +7,11 @@ namespace Synod.Registers;
 /// <param name="TimeToLive">The register does not expire within this time. Null if it never expires.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RegisterView(
-    ReadOnlyMemory<byte>? Payload, ulong Version, ulong NextVersion, TimeSpan? TimeToLive);
+    ReadOnlyMemory<byte>? Payload, ulong Version, ulong NextVersion, TimeSpan? TimeToLive)
+{
+    /// <summary>In a round: memory for the new payload, so that a long one makes no garbage.</summary>
+    internal Contents.PayloadBuffers? Buffers { get; init; }
+}
 
 /// <summary>What happens to the time to live of a register.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -29,6 +29,12 @@ public sealed class RegisterCounters
     /// <summary>Changes that were forwarded to the preferred node of their key.</summary>
     public long Forwarded { get; internal set; }
 
+    /// <summary>Rounds whose value this node has sent as a patch.</summary>
+    internal long Patches { get; set; }
+
+    /// <summary>Values and changes that it has sent whole afterwards, because a peer lacked the base.</summary>
+    internal long BasesMissed { get; set; }
+
     /// <summary>Deleted registers that this node has removed from all acceptors.</summary>
     public long Removed { get; internal set; }
 

@@ -51,6 +51,12 @@ public sealed record RegisterEnvironment(
     /// </summary>
     public Func<bool> AllowsHorizons { get; init; } = static () => false;
 
+    /// <summary>Whether the data directory durably has format 7, in which the journal may have patches.</summary>
+    internal Func<bool> HasPatchFormat { get; init; } = static () => false;
+
+    /// <summary>Asks for that format. The core calls it for a patch, if no member runs the last release.</summary>
+    internal Action RequestPatchFormat { get; init; } = static () => { };
+
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>
     public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(false);
 

@@ -130,6 +130,7 @@ public sealed class RegisterNode : IRegisterNode
         _storage.Start(opening, disk);
         _storage.UseGate(_environment.Gate);
         _storage.Table.Index = new RegisterIndex(_storage.Table, _function as IRegisterClasses);
+        _storage.Records.Patches.AreAllowed = _environment.HasPatchFormat;
         _acceptor = new RegisterAcceptor(
             _environment.Self, _options, _storage.Table, _storage.Records, _storage.Expiries, _storage.Floor);
         _acceptor.RefuseUpTo(_storage.Records.Membership.RefusedUpTo);

@@ -12,7 +12,7 @@ public sealed record RegisterOptions
 
     /// <summary>
     /// The largest payload of a register, in bytes: 1 MiB, and 1 KiB for what an API stores with a value. Every change
-    /// of a register writes its whole payload.
+    /// of a register copies its whole payload in memory.
     /// </summary>
     public int PayloadBytesMax { get; init; } = (1 << 20) + (1 << 10);
 
@@ -81,7 +81,7 @@ public sealed record RegisterOptions
     /// </summary>
     public TimeSpan? CatchUpEvery { get; init; }
 
-    /// <summary>A repair sends a value up to this length to all peers, because a later fetch would cost more.</summary>
+    /// <summary>A value up to this length is sent and stored whole, because a later fetch would cost more.</summary>
     internal int ShortValueBytesMax { get; init; } = 1024;
 
     /// <summary>How long a deleted register stays in the acceptors before they remove it.</summary>

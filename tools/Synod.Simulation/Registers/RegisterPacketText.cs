@@ -43,6 +43,13 @@ internal static class RegisterPacketText
                 return $"{Body(MessageKind.Accept, ref r)} after {r.Ballot()}";
             case MessageKind.AcceptKnown:
                 return $"{r.U64()} next {r.U64()} {Key(ref r)} as under {r.Ballot()}";
+            case MessageKind.AcceptPatch:
+                return $"{Body(MessageKind.AcceptKnown, ref r)} but {r.Bytes().Length} bytes, conditional {r.Flag()}";
+            case MessageKind.ForwardPatch:
+                return $"sequence {r.U64()} forget below {r.U64()} {Key(ref r)} {r.Bytes().Length} bytes"
+                    + $" from {r.Ballot()}, step {r.Flag()}";
+            case MessageKind.BaseMissing:
+                return $"{r.U64()} forwarded {r.Flag()} {Key(ref r)}";
             case MessageKind.Promise:
                 return $"{r.U64()} {Accepted(ref r)}";
             case MessageKind.Accepted or MessageKind.ConditionHolds:
@@ -71,7 +78,7 @@ internal static class RegisterPacketText
                 return $"at {r.U64()} {Key(ref r)}";
             case MessageKind.Age:
                 return $"asked at {r.U64()} stamp {r.U64():x} least {r.U64()} is bounded {r.Flag()} most {r.U64()}";
-            case MessageKind.Forget:
+            case MessageKind.Forget or MessageKind.QueryBallot:
                 return Key(ref r);
             case MessageKind.Compare or MessageKind.Confirm:
                 return string.Join(' ', RangeAnswer.TryReadQuestion(ref r)?.Select(static at => $"{at.Path:x}") ?? []);

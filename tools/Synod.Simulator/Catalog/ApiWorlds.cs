@@ -78,6 +78,7 @@ internal static class ApiWorlds
             .. Enum.GetValues<RedisForm>().Select(form => new Situation(
                 $"an operation is done: {form}",
                 world.History.Count(each => each.Form == form && each.Record.Ending == Ending.Done), PerSeedMin: 3)),
+            .. StoreWorlds.PatchesIn(world.Registers),
             Count("an EXEC after a WATCH is done", RedisSituation.WatchCommitted),
             new("an EXEC finds a conflict", world.History.Count(static each => each.HasConflict)),
             Count("an EXEC follows a failed WATCH", RedisSituation.WatchRefused),

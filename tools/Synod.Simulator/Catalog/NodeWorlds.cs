@@ -1,4 +1,6 @@
+using Synod.Engine.Lifecycle;
 using Synod.Node.Logging;
+using Synod.Registers;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Services;
 
@@ -56,6 +58,8 @@ internal static class NodeWorlds
             new("a store is added to a running cluster", world.TimesLogged(nameof(NodeLog.StoreAdded))),
             new("a removed node stops", world.TimesLogged(nameof(NodeLog.NodeRemoved))),
             new("a node keeps values in files", world.Machines.Count(HasValueFiles)),
+            new("a node applies patches", RegistersOf(world).Count(static node => node.Table.ResolvedBytes > 0)),
+            new("a peer lacks the base of a patch", RegistersOf(world).Sum(static node => node.Counters.BasesMissed)),
         ]);
     }
 
@@ -107,6 +111,10 @@ internal static class NodeWorlds
         SeedResult.Of(world.Scheduler, world.Violations, situations) with { Plan = plan };
 
     private static int TimesDone(NodeWorld world, string mistake) => world.Plan.Split(", ").Count(mistake.Equals);
+
+    private static IEnumerable<RegisterNode> RegistersOf(NodeWorld world) =>
+        world.Machines.Select(static machine => machine.Process?.Find(StoreName.Registers)?.Registers)
+            .OfType<RegisterNode>();
 
     private static bool HasValueFiles(NodeMachine machine) =>
         machine.IsOn && machine.Disk.Record is { HasValueFiles: true };

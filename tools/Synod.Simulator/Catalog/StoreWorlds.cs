@@ -36,6 +36,12 @@ internal static class StoreWorlds
         Batch = new(1, 50),
     };
 
+    public static Situation[] PatchesIn(RegisterWorld world) =>
+    [
+        new("a value travels as a patch", Sum(world, static node => node.Counters.Patches), PerSeedMin: 1),
+        new("a peer lacks the base of a patch", Sum(world, static node => node.Counters.BasesMissed), PerSeedMin: 1),
+    ];
+
     private static SeedResult RunRegisters(SeedRun run)
     {
         var world = RandomRegisterWorld.Run(
@@ -48,6 +54,7 @@ internal static class StoreWorlds
             new("a change is forwarded", Sum(world, static node => node.Counters.Forwarded), PerSeedMin: 1),
             new("a read writes its value back", Sum(world, static node => node.Counters.ReadsWrittenBack)),
             new("a node catches up on a register", Sum(world, static node => node.Counters.CaughtUp)),
+            .. PatchesIn(world),
             new("the members change", world.Members.Changes, PerSeedMin: 0.25),
             new("a change of members rewrites a register", Sum(world, static node => node.Membership.Rewritten), 0.25),
         ]);
@@ -65,6 +72,7 @@ internal static class StoreWorlds
             new("the outcome of a transaction is unknown", endings.GetValueOrDefault(Ending.Unknown), PerSeedMin: 0.25),
             new("a transaction is recovered", Sum(registers, static node => node.Counters.Recoveries), PerSeedMin: 1),
             new("a deleted register is removed", Sum(registers, static node => node.Counters.Removed), PerSeedMin: 1),
+            .. PatchesIn(registers),
             new("the members change", registers.Members.Changes, PerSeedMin: 0.25),
         ]);
     }

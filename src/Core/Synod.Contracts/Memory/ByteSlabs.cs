@@ -20,6 +20,9 @@ internal sealed class ByteSlabs
 
     /// <summary>Slabs of a small store are not pinned, because only a full collection frees pinned arrays.</summary>
     private const int UnpinnedBytesMax = 256 * 1024;
+    /// <summary>Long bytes that replace others get this part of their length as room to grow.</summary>
+    private const int RoomDivisor = 64;
+
     private const int OwnSlab = -1;
 
     private byte[][] _data = [[]];
@@ -62,11 +65,7 @@ internal sealed class ByteSlabs
         Check.That(bytes.Length <= SlabRef.LengthMax);
         if (bytes.Length > SizeClasses.SharedBytesMax)
         {
-            var own = AddSlab(OwnSlab, bytes.Length);
-            bytes.CopyTo(_data[own]);
-            UsedBytes += bytes.Length;
-            LongestBytes = Math.Max(LongestBytes, bytes.Length);
-            return SlabRef.Of(own, 0, bytes.Length);
+            return FillOwn(AddSlab(OwnSlab, bytes.Length), bytes);
         }
         var sizeClass = SizeClasses.ClassOf(bytes.Length);
         var blockBytes = SizeClasses.BlockBytes(sizeClass);
@@ -75,6 +74,28 @@ internal sealed class ByteSlabs
         bytes.CopyTo(_data[number].AsSpan(offset));
         UsedBytes += blockBytes;
         return SlabRef.Of(number, offset, bytes.Length);
+    }
+
+    /// <summary>
+    /// Frees stored bytes, and stores others. Long ones of a similar length keep their slab. Otherwise each small edit
+    /// would leave garbage that only a full collection frees.
+    /// </summary>
+    public SlabRef Replace(SlabRef old, ReadOnlySpan<byte> bytes)
+    {
+        if (Math.Min(old.Length, bytes.Length) <= SizeClasses.SharedBytesMax)
+        {
+            Free(old);
+            return Store(bytes);
+        }
+        var room = bytes.Length / RoomDivisor;
+        var unused = _data[old.Slab].Length - bytes.Length;
+        if (unused < 0 || unused > 2 * room)
+        {
+            Free(old);
+            return FillOwn(AddSlab(OwnSlab, bytes.Length + room), bytes);
+        }
+        UsedBytes -= old.Length;
+        return FillOwn(old.Slab, bytes);
     }
 
     /// <summary>Frees stored bytes. The caller must not use the reference again.</summary>
@@ -108,6 +129,14 @@ internal sealed class ByteSlabs
             Unlink(number);
             Release(number);
         }
+    }
+
+    private SlabRef FillOwn(int number, ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(_data[number]);
+        UsedBytes += bytes.Length;
+        LongestBytes = Math.Max(LongestBytes, bytes.Length);
+        return SlabRef.Of(number, 0, bytes.Length);
     }
 
     private int TakeBlock(int number, int blockBytes)

@@ -70,6 +70,20 @@ public sealed class MemberBoard
         private set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>See <see cref="RequestFormat7"/>.</summary>
+    internal bool WantsPatchFormat
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>Whether the identity file durably has format 7.</summary>
+    internal bool HasPatchFormat
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>In group 0: the stores that this node and its connected peers hold.</summary>
     public StoreCatalogue Catalogue
     {
@@ -238,6 +252,16 @@ public sealed class MemberBoard
         if (!WantsHorizonFormat)
         {
             WantsHorizonFormat = true;
+            _wakeCore();
+        }
+    }
+
+    /// <summary>Moves the data directory to format 7. No journal waits, and a failure stops nothing.</summary>
+    internal void RequestFormat7()
+    {
+        if (!WantsPatchFormat)
+        {
+            WantsPatchFormat = true;
             _wakeCore();
         }
     }

@@ -68,6 +68,7 @@ internal sealed class OwnMembership
     private MemberList? List => _node.Members.List;
 
     private bool NeedsLaterFormat => IsActive && ((_node.Members.WantsHorizonFormat && !Record.HasHorizons)
+        || (_node.Members.WantsPatchFormat && !Record.HasPatches)
         || ((_node.Members.WantsValueFormat || _node.Members.AwaitsValueFormat) && !Record.HasValueFiles));
 
     /// <summary>The configuration of slot 0, as far as the directory and the settings tell.</summary>
@@ -150,12 +151,15 @@ internal sealed class OwnMembership
         }
         if (NeedsLaterFormat && _directory.Fault is null)
         {
-            var hasHorizons = Record.HasHorizons || _node.Members.WantsHorizonFormat;
-            _directory.BeginSave(Record with { HasValueFiles = true, HasHorizons = hasHorizons });
+            var hasPatches = Record.HasPatches || _node.Members.WantsPatchFormat;
+            var hasHorizons = hasPatches || Record.HasHorizons || _node.Members.WantsHorizonFormat;
+            _directory.BeginSave(
+                Record with { HasValueFiles = true, HasHorizons = hasHorizons, HasPatches = hasPatches });
             _directory.Turn();
         }
 
         _node.Members.HasValueFormat = Record.HasValueFiles;
+        _node.Members.HasPatchFormat = Record.HasPatches;
         if (!IsActive && Record.Active)
         {
             Activate(list);

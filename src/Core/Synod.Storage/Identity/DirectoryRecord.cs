@@ -40,6 +40,9 @@ public sealed record DirectoryRecord(
     /// <summary>Whether the registers may have horizons: format 6. It includes format 5.</summary>
     public bool HasHorizons { get; init; }
 
+    /// <summary>Whether the journals of registers may have patches: format 7. It includes format 6.</summary>
+    internal bool HasPatches { get; init; }
+
     /// <summary>The record of a new directory.</summary>
     public static DirectoryRecord Fresh(DataIdentity identity, ulong clusterId, NodeId node, string name) =>
         new(identity, clusterId, node, name, false, false, []);

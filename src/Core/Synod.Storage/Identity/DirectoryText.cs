@@ -32,6 +32,11 @@ internal static class DirectoryText
     internal const int HorizonsFormatVersion = 6;
 
     /// <summary>
+    /// The format from the first patch of a register on. It has the lines of format 4. The release 0.3.0 refuses it.
+    /// </summary>
+    internal const int PatchesFormatVersion = 7;
+
+    /// <summary>
     /// The format of the first build, which is still read. To upgrade a directory, only the identity file is rewritten,
     /// because each journal record and each snapshot contains its own format.
     /// </summary>
@@ -55,7 +60,8 @@ internal static class DirectoryText
         Check.That(record.Name.Length <= NameCharactersMax && !record.Name.Any(char.IsControl));
         var text = new StringBuilder();
         var hasChanged = record.Incarnation != Configuration.FirstIncarnation || !record.MemberList.IsEmpty;
-        var format = record.HasHorizons ? HorizonsFormatVersion
+        var format = record.HasPatches ? PatchesFormatVersion
+            : record.HasHorizons ? HorizonsFormatVersion
             : record.HasValueFiles ? ValuesFormatVersion
             : hasChanged ? MembershipFormatVersion : FormatVersion;
         Line(text, $"{Title}, format {format}");
@@ -90,7 +96,8 @@ internal static class DirectoryText
         }
         var lines = text[..last].Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var isFirstFormat = lines.Length > 0 && lines[0] == $"{Title}, format {FirstFormatVersion}";
-        var hasHorizons = lines.Length > 2 && lines[0] == $"{Title}, format {HorizonsFormatVersion}";
+        var hasPatches = lines.Length > 2 && lines[0] == $"{Title}, format {PatchesFormatVersion}";
+        var hasHorizons = hasPatches || (lines.Length > 2 && lines[0] == $"{Title}, format {HorizonsFormatVersion}");
         var hasValueFiles = hasHorizons || (lines.Length > 2 && lines[0] == $"{Title}, format {ValuesFormatVersion}");
         var hasChanged =
             hasValueFiles || (lines.Length > 2 && lines[0] == $"{Title}, format {MembershipFormatVersion}");
@@ -106,6 +113,7 @@ internal static class DirectoryText
                 MemberList = Convert.FromBase64String(After(lines[^1], "list ")),
                 HasValueFiles = hasValueFiles,
                 HasHorizons = hasHorizons,
+                HasPatches = hasPatches,
             };
             return isFirstFormat ? Verdict.FirstFormat : Verdict.Intact;
         }

@@ -25,6 +25,7 @@ internal sealed class ChangeApplication(
     private const int ShortWriteBytesMax = 1024;
 
     private readonly RegisterContent _content = new() { OutcomeBytesMax = options.OutcomeBytesMax };
+    private readonly PayloadBuffers _buffers = new();
 
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
     /// <param name="now">The current time.</param>
@@ -354,7 +355,7 @@ internal sealed class ChangeApplication(
     {
         try
         {
-            result = function.Apply(View(now, key, version), bytes);
+            result = function.Apply(View(now, key, version) with { Buffers = _buffers }, bytes);
         }
 #pragma warning disable CA1031 // A change that always fails must not stop one node after the other.
         catch (Exception)

@@ -42,10 +42,12 @@ internal sealed class ChangeForwarding(
             (change.WasForwarded, change.AwaitsOutcome, change.MayHaveHappened) = (true, true, true);
             // A quorum has promised the accepted ballot, so no lower one can choose the change.
             change.FirstRound = Math.Min(change.FirstRound ?? ulong.MaxValue, state.AcceptedBallot.Round);
-            MessageWriter.Forward(
-                context.Outbox, key.Ticket, change.Id.Sequence, forgetBelow, key.Key.Span, change.Change.Span,
-                change.IsStep);
-            context.Outbox.Send(preferred, context.Ballots.Record);
+            // A step or a compare-and-set can contain the whole next payload. Only a lone change travels as a patch,
+            // because later ones would overtake it if the peer lacked the base.
+            var patch = pending.Length == 1 && context.Peers.Upgraded.Contains(context.Configuration.PlaceOf(preferred))
+                ? context.PatchOf(change.Change.Span, state.AcceptedBallot, state.AcceptedValue)
+                : null;
+            Send(key, preferred, change, forgetBelow, patch);
         }
         if (count == 0)
         {
@@ -78,6 +80,17 @@ internal sealed class ChangeForwarding(
             && MayMoveLongValue(key, rival, out _) && !IsQuickerWithout(key, rival);
     }
 
+    /// <summary>Repeats a change that was forwarded as a patch, because the peer lacks the base.</summary>
+    public void ForwardWhole(KeyProposer key, ulong sequence)
+    {
+        if (key.Pending is [{ AwaitsOutcome: true } change, ..] && change.Id.Sequence == sequence)
+        {
+            context.Counters.BasesMissed++;
+            key.WaitsSince = context.Now;
+            Send(key, key.ForwardedTo, change, ChangeApplication.OldestOwn(key.Pending), patch: null);
+        }
+    }
+
     /// <summary>Takes the outcome of a forwarded change.</summary>
     /// <returns>Whether it was the last outcome that this node waits for.</returns>
     public bool TakeOutcome(KeyProposer key, ulong sequence, ChangeStatus status, ReadOnlyMemory<byte> outcome)
@@ -103,6 +116,22 @@ internal sealed class ChangeForwarding(
             break;
         }
         return !key.AwaitsOutcomes;
+    }
+
+    private void Send(KeyProposer key, NodeId to, in PendingChange change, ulong forgetBelow, Patch? patch)
+    {
+        var sequence = change.Id.Sequence;
+        if (patch is null)
+        {
+            MessageWriter.Forward(
+                context.Outbox, key.Ticket, sequence, forgetBelow, key.Key.Span, change.Change.Span, change.IsStep);
+        }
+        else
+        {
+            MessageWriter.ForwardPatch(
+                context.Outbox, key.Ticket, sequence, forgetBelow, key.Key.Span, patch.Value, change.IsStep);
+        }
+        context.Outbox.Send(to, context.Ballots.Record);
     }
 
     /// <summary>A long value can cross the link in both phases of a round, and the peer is silent then.</summary>

@@ -1,5 +1,6 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
+using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
@@ -18,6 +19,7 @@ internal sealed class ChangeRounds
     private readonly RoundKinds _kinds;
     private readonly RoundPhases _phases;
     private readonly RoundTimeouts _timeouts;
+    private readonly WholeValues _wholeValues;
     private readonly Action<KeyProposer> _continue;
 
     public ChangeRounds(RegisterContext context, ChangeApplication application)
@@ -29,6 +31,7 @@ internal sealed class ChangeRounds
         _kinds = new RoundKinds(context, application);
         _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds);
         _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, endings, _kinds);
+        _wholeValues = new WholeValues(context, _table);
         _continue = _timeouts.Continue;
     }
 
@@ -84,6 +87,18 @@ internal sealed class ChangeRounds
         if (_table.Find(ticket) is { } key && key.Proposer.Ballot == ballot)
         {
             _phases.RemoveCondition(key);
+        }
+    }
+
+    /// <summary>Answers a peer that lacks the base for the Accept of a ballot.</summary>
+    public void SendWhole(NodeId to, ReadOnlySpan<byte> key, Ballot missed) => _wholeValues.Send(to, key, missed);
+
+    /// <summary>Answers a peer that lacks the base for a forwarded change.</summary>
+    public void ForwardWhole(NodeId to, ReadOnlySpan<byte> key, ulong sequence)
+    {
+        if (_table.Find(key, KeyHash.Of(key)) is { Stage: Stage.Forwarding } proposer && proposer.ForwardedTo == to)
+        {
+            _forwarding.ForwardWhole(proposer, sequence);
         }
     }
 

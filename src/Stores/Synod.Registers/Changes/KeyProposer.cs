@@ -77,8 +77,11 @@ internal sealed class KeyProposer(
     /// <summary>The Accept of the current round, to send it again.</summary>
     public Accept Accept { get; private set; }
 
-    /// <summary>See <see cref="RoundKind.KnownBallotOf"/>.</summary>
-    public Ballot KnownBallot { get; private set; }
+    /// <summary>Its value as a patch of the value that phase 1 has found; null if it travels whole.</summary>
+    public Patch? Patch { get; private set; }
+
+    /// <summary>The ballot under which the same long value was proposed before, or none.</summary>
+    public Ballot KnownBallot => Patch is { Pieces.IsEmpty: true } patch ? patch.Base : Ballot.None;
 
     /// <summary>The basis of that Accept until a peer confirms its condition. Otherwise null.</summary>
     public Ballot? Basis { get; set; }
@@ -136,7 +139,7 @@ internal sealed class KeyProposer(
     }
 
     /// <summary>Begins phase 2. From now on, the changes of the round may have happened.</summary>
-    public void BeginProposing(in Accept accept, Ballot? basis, Ballot known = default)
+    public void BeginProposing(in Accept accept, Ballot? basis, Patch? patch)
     {
         foreach (ref var change in Pending[..InRound])
         {
@@ -146,7 +149,7 @@ internal sealed class KeyProposer(
                 change.FirstRound ??= accept.Ballot.Round;
             }
         }
-        (Stage, Accept, Basis, KnownBallot) = (Stage.Proposing, accept, basis, known);
+        (Stage, Accept, Basis, Patch) = (Stage.Proposing, accept, basis, patch);
     }
 
     /// <summary>
@@ -178,6 +181,7 @@ internal sealed class KeyProposer(
         Repair.Clear();
         Key = default;
         Accept = default;
+        Patch = null;
         Known = default;
         IsQueued = false;
         _pending.Clear();

@@ -61,9 +61,6 @@ internal sealed class RepairRound(RegisterContext context, ChangeApplication app
 
     public override void Prepared(KeyProposer key) => Context.Peers.Prefer(key.Repair.Promisers);
 
-    public override Ballot KnownBallotOf(KeyProposer key, in Value next) =>
-        IsLong(next) && next == key.Proposer.Value ? key.Proposer.ValueBallot : Ballot.None;
-
     /// <summary>
     /// A prepared ballot would only outbid the client of another node. But a repair that finds a newer value may have
     /// interrupted that client, which then forwards its change.

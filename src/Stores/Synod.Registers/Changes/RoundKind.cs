@@ -7,7 +7,7 @@ using Synod.Registers.Messages;
 namespace Synod.Registers.Changes;
 
 /// <summary>
-/// How a round sends its Prepare and its Accept. An ordinary round sends both whole to all voters.
+/// How a round sends its Prepare and its Accept. An ordinary round sends both to all voters.
 /// <see cref="RepairRound"/> has all that a repair does differently.
 /// </summary>
 internal class RoundKind(RegisterContext context, ChangeApplication application)
@@ -29,13 +29,23 @@ internal class RoundKind(RegisterContext context, ChangeApplication application)
     {
     }
 
-    /// <summary>The ballot by which an Accept can name the next value; none if it must carry that value.</summary>
-    public virtual Ballot KnownBallotOf(KeyProposer key, in Value next) => Ballot.None;
-
     /// <summary>Whether an Accept prepares a ballot for the next change.</summary>
     public virtual bool ExpectsChange(KeyProposer key) => true;
 
-    public virtual void Accept(KeyProposer key, bool isRepeated) => SendAccept(key, ReceiversOf(key, isRepeated));
+    /// <summary>A repetition has the whole value, so it also replaces a lost request for that value.</summary>
+    public virtual void Accept(KeyProposer key, bool isRepeated)
+    {
+        var receivers = ReceiversOf(key, isRepeated);
+        if (!isRepeated && key.Patch is { } patch)
+        {
+            context.Counters.Patches++;
+            MessageWriter.AcceptPatch(
+                context.Outbox, key.Ticket, key.Accept, patch, isConditional: key.Basis is not null, key.Key.Span);
+            context.Outbox.Send(context.Peers.Upgraded, context.Ballots.Record, Lane);
+            receivers = context.Peers.Upgraded.ComplementIn(context.Peers.Connected);
+        }
+        SendAccept(key, receivers);
+    }
 
     /// <summary>How long a refused round waits beyond its back-off.</summary>
     public virtual TimeSpan YieldOf(KeyProposer key, ulong draw) => TimeSpan.Zero;

@@ -98,8 +98,9 @@ internal sealed class RoundPhases(
         {
             context.Counters.ConditionalAccepts++;
             context.Memory.Reserve(key, Math.Max(0, value.Length - (state.AcceptedValue?.Length ?? 0)));
+            var patch = context.PatchOf(value.Span, key.Proposer.ValueBallot, key.Proposer.Value);
             var (accept, basis) = key.Proposer.ProposeConditionally(value, context.Ballots.Next());
-            key.BeginProposing(accept, basis);
+            key.BeginProposing(accept, basis, patch);
             SendAccept(key);
         }
         else
@@ -137,9 +138,9 @@ internal sealed class RoundPhases(
             return;
         }
         var kind = kinds.Of(key);
-        var known = kind.KnownBallotOf(key, next);
+        var patch = context.PatchOf(next.Span, key.Proposer.ValueBallot, key.Proposer.Value);
         var following = kind.ExpectsChange(key) ? context.Ballots.Next() : Ballot.None;
-        key.BeginProposing(key.Proposer.Propose(next, following), basis: null, known);
+        key.BeginProposing(key.Proposer.Propose(next, following), basis: null, patch);
         SendAccept(key);
         AcceptOwn(key);
     }
@@ -156,7 +157,8 @@ internal sealed class RoundPhases(
 
     private void AcceptOwn(KeyProposer key)
     {
-        Check.That(context.Acceptor.TryStep(key.Key.Span, key.Hash, key.Accept, out var reply));
+        Check.That(context.Acceptor.TryStep(key.Key.Span, key.Hash, key.Accept, out var reply, patch: key.Patch));
+        context.Acceptor.Recent.Add(key.Key.Span, key.Accept.Ballot, key.Accept.Value);
         context.Memory.Reserve(key, 0);
         key.Ages.Accepted(context.Now, key.Key.Span, key.Hash);
         _ownAcceptances.Enqueue(new OwnReply(context.Acceptor.RecordOf(key.Hash), key.Ticket, reply));

@@ -224,10 +224,11 @@ internal sealed class RegisterContent
         }
         CompactNumber.Write(_writer, (ulong)_keptWriter.Length);
         _keptWriter.Span.CopyTo(_writer.Take(_keptWriter.Length));
-        _transactionWriter.Span.CopyTo(_writer.Take(_transactionWriter.Length));
-        Payload?.Span.CopyTo(_writer.Take(Payload.Value.Length));
-        var memory = _blocks.Take(_writer.Length);
+        var payload = Payload.GetValueOrDefault().Span;
+        var memory = _blocks.Take(_writer.Length + _transactionWriter.Length + payload.Length);
         _writer.Span.CopyTo(memory.Span);
+        _transactionWriter.Span.CopyTo(memory.Span[_writer.Length..]);
+        payload.CopyTo(memory.Span[^payload.Length..]);
         return new Value(memory);
     }
 }

@@ -46,6 +46,8 @@ internal sealed class RegisterAcceptor(
     /// <summary>What replaces the tombstones that were removed without an absent voter.</summary>
     public Horizons Horizons { get; } = new(records);
 
+    public RecentValues Recent { get; } = new();
+
     /// <summary>The digests of the accepted registers, durable or not.</summary>
     public DigestTree Digests => table.Digests;
 
@@ -89,8 +91,11 @@ internal sealed class RegisterAcceptor(
     /// <summary>The state of a register, durable or not.</summary>
     public RegisterState Find(ReadOnlySpan<byte> key)
     {
-        var state = table.Find(key);
-        return state.Promised.IsNone ? _floor.Absent : state with { Promised = Ballot.Max(state.Promised, _refused) };
+        if (!table.TryView(key, out var register))
+        {
+            return _floor.Absent;
+        }
+        return StateOf(register) with { AcceptedValue = register.Accepted.IsNone ? null : Recent.CopyOf(register) };
     }
 
     /// <summary>The length of a register's value, durable or not.</summary>
@@ -261,9 +266,29 @@ internal sealed class RegisterAcceptor(
         return reply.AcceptedBallot.IsNone ? reply : reply with { AcceptedValue = ValueOf(register, known) };
     }
 
-    /// <summary>Answers an Accept. With a basis, it is a <see cref="ConditionalAccept"/>.</summary>
+    /// <summary>See <see cref="PatchRule.OfAccept"/>.</summary>
+    public PatchVerdict Judge(
+        ReadOnlySpan<byte> key, Ballot ballot, in Patch patch, bool isConditional, out Reply reply)
+    {
+        var state = table.TryView(key, out var register) ? StateOf(register) : _floor.Absent;
+        return PatchRule.OfAccept(state, self, ballot, patch, isConditional, out reply);
+    }
+
+    /// <inheritdoc cref="RegisterTable.TryResolve"/>
+    public bool TryResolve(ReadOnlySpan<byte> key, in Patch patch, out ReadOnlyMemory<byte> value)
+    {
+        Check.That(table.TryView(key, out var register));
+        return table.TryResolve(register, patch, out value);
+    }
+
+    /// <summary>
+    /// Answers an Accept. With a basis, it is a <see cref="ConditionalAccept"/>. The journal gets a patch in place of
+    /// the value if this acceptor holds its base. No reference to the value stays.
+    /// </summary>
     /// <returns>False if no correct proposer sends it.</returns>
-    public bool TryStep(ReadOnlySpan<byte> key, ulong hash, in Accept accept, out Reply reply, Ballot? basis = null)
+    public bool TryStep(
+        ReadOnlySpan<byte> key, ulong hash, in Accept accept, out Reply reply, Ballot? basis = null,
+        Patch? patch = null)
     {
         reply = default;
         var value = accept.Value.Span;
@@ -289,7 +314,7 @@ internal sealed class RegisterAcceptor(
             // Each change of members writes all tombstones again. If that prolonged their wait, none might be removed.
             var keepsWait = head.IsTombstone && value.SequenceEqual(register.Value) && Tombstones.Contains(key, hash);
             table.Set(key, next);
-            records.Add(key, hash, next);
+            records.Add(key, hash, next, patch is { } own && PatchRule.Fits(state.AcceptedBallot, own) ? own : null);
             if (Transactions is { HasBlocked: true })
             {
                 Transactions.Accepted(hash, _content.Transactions);
@@ -379,8 +404,8 @@ internal sealed class RegisterAcceptor(
     private RegisterState StateOf(in StoredRegister register) => new(
         Ballot.Max(register.Promised, _refused), register.Accepted, register.Accepted.IsNone ? null : default(Value));
 
-    private static Value ValueOf(in StoredRegister register, in Report known) =>
+    private Value ValueOf(in StoredRegister register, in Report known) =>
         register.Accepted == known.AcceptedBallot
         ? known.AcceptedValue.GetValueOrDefault()
-        : new Value(register.Value.ToArray());
+        : Recent.CopyOf(register);
 }

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Paxos.Registers;
 using Synod.Registers.Changes;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
@@ -109,6 +110,12 @@ internal sealed record RegisterContext(
     /// of the old members, but they can be a majority of the new ones.
     /// </summary>
     public bool MayBeDead(Ballot accepted) => IsChanging && Horizons.IsDead(accepted, Horizons.Highest);
+
+    /// <summary>The patch that makes some bytes from the value of a ballot; null if they travel whole.</summary>
+    public Patch? PatchOf(ReadOnlySpan<byte> bytes, Ballot baseBallot, Value? baseValue) =>
+        bytes.Length > Options.ShortValueBytesMax && baseValue is { } value
+            ? PatchSearch.Between(baseBallot, value.Span, bytes)
+            : null;
 
     /// <summary>Asks the peers for the age of a time to live. They answer before any later message.</summary>
     public void AskForAges(ulong ticket, ReadOnlySpan<byte> key)

@@ -105,6 +105,18 @@ internal enum MessageKind : byte
     /// <summary>A Promise that omits its value, because that has the digest of the PrepareKnown.</summary>
     PromiseKnown = 42,
 
+    /// <summary>An AcceptKnown with a patch of the known value. It ends with whether it is conditional.</summary>
+    AcceptPatch = 43,
+
+    /// <summary>A Forward or ForwardStep whose change is written as a patch of the register's value.</summary>
+    ForwardPatch = 44,
+
+    /// <summary>The answer to either, if the receiver lacks the base. It then gets the whole message.</summary>
+    BaseMissing = 45,
+
+    /// <summary>A Query whose Report omits the value, whatever its ballot.</summary>
+    QueryBallot = 46,
+
     /// <summary>A Compare whose answer waits for the disk.</summary>
     Confirm = 50,
 

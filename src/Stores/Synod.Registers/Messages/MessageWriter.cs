@@ -64,6 +64,43 @@ internal static class MessageWriter
         writer.Ballot(known);
     }
 
+    public static void AcceptPatch(
+        PacketOutbox outbox, ulong ticket, in Accept accept, in Patch patch, bool isConditional, ReadOnlySpan<byte> key)
+    {
+        var writer = Begin(outbox, MessageKind.AcceptPatch, ticket);
+        writer.U64(accept.Ballot.Round);
+        writer.U64(accept.Next.Round);
+        writer.Bytes(key);
+        writer.Ballot(patch.Base);
+        writer.Bytes(patch.Pieces);
+        writer.U8(isConditional ? (byte)1 : (byte)0);
+    }
+
+    public static void ForwardPatch(
+        PacketOutbox outbox, ulong ticket, ulong sequence, ulong forgetBelow, ReadOnlySpan<byte> key, in Patch patch,
+        bool isStep)
+    {
+        var writer = Begin(outbox, MessageKind.ForwardPatch, ticket);
+        writer.U64(sequence);
+        writer.U64(forgetBelow);
+        writer.Bytes(key);
+        writer.Bytes(patch.Pieces);
+        writer.Ballot(patch.Base);
+        writer.U8(isStep ? (byte)1 : (byte)0);
+    }
+
+    // round: that of the Accept's ballot, or the sequence of the forwarded change.
+    public static void BaseMissing(PacketOutbox outbox, ulong round, bool isOfForward, ReadOnlySpan<byte> key)
+    {
+        var writer = Begin(outbox, MessageKind.BaseMissing, ticket: 0);
+        writer.U64(round);
+        writer.U8(isOfForward ? (byte)1 : (byte)0);
+        writer.Bytes(key);
+    }
+
+    public static void QueryBallot(PacketOutbox outbox, ulong ticket, ReadOnlySpan<byte> key) =>
+        Begin(outbox, MessageKind.QueryBallot, ticket).Bytes(key);
+
     public static void ConditionHolds(PacketOutbox outbox, ulong ticket, Ballot ballot) =>
         Begin(outbox, MessageKind.ConditionHolds, ticket).U64(ballot.Round);
 

@@ -83,9 +83,12 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                     rounds.KnownOf(ticket).AcceptedValue);
                 return !reader.IsBad && IsPossible(equal.AcceptedBallot) && rounds.TryTake(ticket, equal);
             case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
+            case MessageKind.AcceptPatch:
                 return TryAccept(
                     from, ticket, BallotOf(reader.U64(), from, incarnation), BallotOf(reader.U64(), from, incarnation),
                     kind, ref reader);
+            case MessageKind.BaseMissing:
+                return TrySendWhole(from, ref reader);
             case MessageKind.ConditionHolds:
                 var prepared = OwnBallot(reader.U64());
                 if (!reader.IsBad)
@@ -123,8 +126,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 // arrives. If this node did not skip those rounds, that peer would miss every change.
                 context.Ballots.Next(above: promised);
                 return rounds.TryTake(ticket, new Reply(ReplyKind.Nack, from, refused, promised, Ballot.None, null));
-            case MessageKind.Query:
-                return TryQuery(from, ticket, ref reader);
+            case MessageKind.Query or MessageKind.QueryBallot:
+                return TryQuery(from, ticket, kind, ref reader);
             case MessageKind.Report:
                 if ((ticket & TombstoneRemoval.TicketFlag) != 0)
                 {
@@ -153,10 +156,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 return true;
             case MessageKind.Ages:
                 return AgeMessages.TryTakeRuns(context, from, ticket, ref reader);
-            case MessageKind.Forward:
-                return TryForward(from, incarnation, ticket, isStep: false, ref reader);
-            case MessageKind.ForwardStep:
-                return TryForward(from, incarnation, ticket, isStep: true, ref reader);
+            case MessageKind.Forward or MessageKind.ForwardStep or MessageKind.ForwardPatch:
+                return TryForward(from, incarnation, ticket, kind, ref reader);
             case MessageKind.Outcome:
                 var sequence = reader.U64();
                 var status = (ChangeStatus)reader.U8();
@@ -295,9 +296,9 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     private bool TryAccept(
         NodeId from, ulong ticket, Ballot ballot, Ballot next, MessageKind kind, ref ByteReader reader)
     {
-        var key = reader.Bytes().Span;
-        var value = kind == MessageKind.AcceptKnown ? ValueOf(key, reader.Ballot(), ballot) : new Value(reader.Bytes());
-        Ballot? basis = kind == MessageKind.ConditionalAccept ? reader.Ballot() : null;
+        var accept = new AcceptMessage(kind, ballot, next, ref reader);
+        var key = accept.Key;
+        var basis = accept.Basis;
         if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || !IsPossible(next) || basis >= ballot
             || key.Length > context.Options.KeyBytesMax)
         {
@@ -307,15 +308,20 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         {
             rescan.TakePeerPosition(from, key);
         }
-        if (value is null)
-        {
-            return true; // As if the message were lost.
-        }
-        var (accept, hash) = (new Accept(ballot, value.Value, next), KeyHash.Of(key));
+        var hash = KeyHash.Of(key);
         var recordOfFormerValue = context.Acceptor.RecordOf(hash);
-        if (!context.Acceptor.TryStep(key, hash, accept, out var reply, basis))
+        if (!accept.TryVote(context.Acceptor, hash, out var vote))
         {
             return false;
+        }
+        if (vote is not { } reply)
+        {
+            if (kind == MessageKind.AcceptPatch) // After a repair of a peer, this node's catch-up fetches the value.
+            {
+                MessageWriter.BaseMissing(context.Outbox, ballot.Round, isOfForward: false, key);
+                context.Outbox.Send(from, after: 0);
+            }
+            return true;
         }
         if (basis is not null && reply.Kind == ReplyKind.Accepted)
         {
@@ -333,11 +339,23 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         return true;
     }
 
-    /// <summary>A ballot has one value in a register. Returns null if this acceptor holds neither ballot.</summary>
-    private Value? ValueOf(ReadOnlySpan<byte> key, Ballot known, Ballot proposed) =>
-        context.Acceptor.AcceptedOf(key) is var held && (held == known || held == proposed)
-            ? context.Acceptor.Find(key).AcceptedValue
-            : null;
+    private bool TrySendWhole(NodeId from, ref ByteReader reader)
+    {
+        var (round, isOfForward, key) = (reader.U64(), reader.Flag(), reader.Bytes());
+        if (reader.IsBad || round == 0)
+        {
+            return false;
+        }
+        if (isOfForward)
+        {
+            rounds.ForwardWhole(from, key.Span, round);
+        }
+        else
+        {
+            rounds.SendWhole(from, key.Span, OwnBallot(round));
+        }
+        return true;
+    }
 
     private bool TryCompare(NodeId from, ulong ticket, ulong round, ref ByteReader reader)
     {
@@ -354,10 +372,11 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         return true;
     }
 
-    private bool TryQuery(NodeId from, ulong ticket, ref ByteReader reader)
+    private bool TryQuery(NodeId from, ulong ticket, MessageKind kind, ref ByteReader reader)
     {
-        var known = reader.Ballot();
+        Ballot? named = kind == MessageKind.Query ? reader.Ballot() : null;
         var key = reader.Bytes().Span;
+        var known = named ?? context.Acceptor.AcceptedOf(key);
         if (reader.IsBad)
         {
             return false;
@@ -368,13 +387,29 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         return true;
     }
 
-    private bool TryForward(NodeId from, uint incarnation, ulong ticket, bool isStep, ref ByteReader reader)
+    private bool TryForward(NodeId from, uint incarnation, ulong ticket, MessageKind kind, ref ByteReader reader)
     {
         var (sequence, forgetBelow) = (reader.U64(), reader.U64());
         var (key, change) = (reader.Bytes(), reader.Bytes());
+        Patch? patch = kind == MessageKind.ForwardPatch ? new Patch(reader.Ballot(), change) : null;
+        var isStep = patch is null ? kind == MessageKind.ForwardStep : reader.Flag();
         if (reader.IsBad || sequence is 0 or > Ballot.RoundMax || key.Length > context.Options.KeyBytesMax)
         {
             return false;
+        }
+        if (patch is not null)
+        {
+            if (!PatchRule.Fits(context.Acceptor.AcceptedOf(key.Span), patch.Value))
+            {
+                MessageWriter.BaseMissing(context.Outbox, sequence, isOfForward: true, key.Span);
+                context.Outbox.Send(from, after: 0);
+                return true;
+            }
+            if (!context.Acceptor.TryResolve(key.Span, patch.Value, out var resolved))
+            {
+                return false;
+            }
+            change = resolved.ToArray();
         }
         var pending = new PendingChange
         {

@@ -15,7 +15,7 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
     /// <summary>The hash of the key.</summary>
     public ulong Hash { get; set; }
 
-    /// <summary>The reports so far.</summary>
+    /// <summary>The ballots of the reports so far. It gets no values, because a report can omit its value.</summary>
     public RegisterReader Reader { get; } = new(configuration);
 
     /// <summary>
@@ -23,8 +23,11 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
     /// </summary>
     public Report Known { get; set; }
 
-    /// <summary>The report from which <see cref="Reader"/> has last taken its value.</summary>
+    /// <summary>The last report that had a value and the highest ballot of its try.</summary>
     public Report Highest { get; set; }
+
+    /// <summary>Whether a try has proved a value that this node lacks. Peers then send long values too.</summary>
+    public bool LacksValue { get; set; }
 
     /// <summary>The ages of the register's time to live.</summary>
     public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);

@@ -51,6 +51,7 @@ internal sealed class ReadExchange
         var read = _attempts.Rent();
         (read.Request, read.Hash, read.Tries) = (request, hash, 0);
         read.Deadline = request.Deadline ?? _context.Now + _context.Options.RequestTimeout;
+        read.LacksValue = false;
         read.Ages.Clear();
         Ask(read);
     }
@@ -67,20 +68,23 @@ internal sealed class ReadExchange
     /// <returns>False if the report is invalid, because no correct acceptor sends it.</returns>
     public bool TryTake(ulong ticket, in Report report)
     {
-        if (_attempts.Find(ticket) is not { } read || (!report.AcceptedBallot.IsNone && report.AcceptedValue is null))
+        if (_attempts.Find(ticket) is not { } read)
         {
-            return true; // The answer belongs to an earlier try, and its value was omitted because of that one.
+            return true;
         }
-        if (report.AcceptedBallot == read.Reader.ValueBallot && report.AcceptedValue != read.Reader.Value)
+        if (report.AcceptedValue is not null && report.AcceptedBallot >= read.Reader.ValueBallot)
         {
-            return false;
+            if (report.AcceptedBallot != read.Highest.AcceptedBallot)
+            {
+                read.Highest = _values.Replace(read.Hash, read.Highest, report);
+            }
+            else if (report.AcceptedValue != read.Highest.AcceptedValue)
+            {
+                return false;
+            }
         }
-        var isHighest = report.AcceptedBallot > read.Reader.ValueBallot;
-        if (isHighest)
-        {
-            read.Highest = _values.Replace(read.Hash, read.Highest, report);
-        }
-        switch (read.Reader.Step(isHighest ? read.Highest : report))
+
+        switch (read.Reader.Step(report with { AcceptedValue = report.AcceptedBallot.IsNone ? null : default(Value) }))
         {
             case ReadProgress.Known:
                 _context.Peers.Prefer(read.Reader.Answers);
@@ -139,7 +143,9 @@ internal sealed class ReadExchange
         var key = read.Request.Key.Span;
         var isUnanswered = read.Tries++ > 1 && !read.Reader.HasQuorum;
         var receivers = isUnanswered ? read.Repetitions.Repeat(_context) : read.Repetitions.Begin(_context);
-        read.Known = _values.Replace(read.Hash, read.Known, _values.OwnReport(_context.Acceptor, key));
+        // An acceptor that has changed since the last try gets the patches, so it will have the next value too.
+        read.LacksValue = read.LacksValue && _context.Acceptor.AcceptedOf(key) == read.Known.AcceptedBallot;
+        read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Report(key, read.Known));
         if (!isUnanswered) // Otherwise the reports stay, because not every voter is asked again now.
         {
             read.Reader.Begin();
@@ -148,18 +154,17 @@ internal sealed class ReadExchange
         {
             _context.AskForAges(read.Ticket, key);
         }
-        MessageWriter.Query(_context.Outbox, read.Ticket, read.Known.AcceptedBallot, key);
         var isDurable = _context.Acceptor.IsDurable(read.Hash);
         if (isDurable && read.Tries == 1)
         {
             // The reports of a quorum are usually equal, so the first try queries only as many peers as necessary.
             _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
-            _context.Outbox.Send(_context.Peers.ChooseQuorum(), after: 0);
+            SendQuery(read, _context.Peers.ChooseQuorum());
         }
         else
         {
             _attempts.SetDue(read, _context.Now + _context.Options.ResendAfter);
-            _context.Outbox.Send(receivers, after: 0);
+            SendQuery(read, receivers);
         }
         if (isDurable)
         {
@@ -171,10 +176,44 @@ internal sealed class ReadExchange
         }
     }
 
+    /// <summary>
+    /// For a long value, the peers report only their ballots. Beside a writer they are often one patch ahead of this
+    /// node or behind it, and would each send the whole value.
+    /// </summary>
+    private void SendQuery(ReadAttempt read, MemberSet receivers)
+    {
+        var key = read.Request.Key.Span;
+        if (!read.LacksValue && read.Known.AcceptedValue?.Length > _context.Options.ShortValueBytesMax)
+        {
+            MessageWriter.QueryBallot(_context.Outbox, read.Ticket, key);
+            _context.Outbox.Send(receivers.Intersect(_context.Peers.Upgraded), after: 0);
+            receivers = _context.Peers.Upgraded.ComplementIn(receivers);
+        }
+        MessageWriter.Query(_context.Outbox, read.Ticket, read.Known.AcceptedBallot, key);
+        _context.Outbox.Send(receivers, after: 0);
+    }
+
+    /// <summary>Finds the value of the ballot that the reports have proved.</summary>
+    private bool TryFindValue(ReadAttempt read, out Value? value)
+    {
+        var ballot = read.Reader.ValueBallot;
+        var holder = ballot.IsNone ? default
+            : ballot == read.Highest.AcceptedBallot ? read.Highest
+            : _context.Acceptor.Report(read.Request.Key.Span, read.Known);
+        value = holder.AcceptedValue;
+        return holder.AcceptedBallot == ballot;
+    }
+
     private void End(ReadAttempt read)
     {
         var key = read.Request.Key.Span;
-        if (read.Reader.Value is { } value && (_application.HasExpired(_context.Now, key, read.Hash, value)
+        if (!TryFindValue(read, out var chosen))
+        {
+            read.LacksValue = true;
+            _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
+            return;
+        }
+        if (chosen is { } value && (_application.HasExpired(_context.Now, key, read.Hash, value)
             || _context.MayBeDead(read.Reader.ValueBallot)))
         {
             // The client may see the register as empty only after its removal is chosen.
@@ -182,18 +221,18 @@ internal sealed class ReadExchange
             return;
         }
         var request = read.Request;
-        if (_context.Transactions.TryBlock(request, read.Reader.Value, read.Deadline, hasExpired: false))
+        if (_context.Transactions.TryBlock(request, chosen, read.Deadline, hasExpired: false))
         {
             Release(read);
             return;
         }
-        if (request.NeedsAge && !read.Ages.IsBounded(_context.Now, key, read.Hash, StampOf(read.Reader.Value)))
+        if (request.NeedsAge && !read.Ages.IsBounded(_context.Now, key, read.Hash, StampOf(chosen)))
         {
             // Another try asks for the ages. If they give no bound, the write-back restarts the time to live.
             _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
             return;
         }
-        var view = ChangeApplication.View(_context.Now, key, read.Hash, read.Reader.Value, read.Ages);
+        var view = ChangeApplication.View(_context.Now, key, read.Hash, chosen, read.Ages);
         Release(read);
         _context.Counters.Reads++;
         _context.Inbox.End(request, view);

@@ -1,6 +1,5 @@
 using Synod.Paxos;
 using Synod.Paxos.Registers;
-using Synod.Registers.Core;
 
 namespace Synod.Registers.Reads;
 
@@ -13,22 +12,6 @@ internal sealed class SharedValues
     private const int UnsharedBytesMax = 4096;
 
     private readonly SortedDictionary<(ulong Hash, Ballot Accepted), (Value Value, int Readers)> _copies = [];
-    private (byte[] Key, Report Report) _last = ([], default);
-
-    /// <summary>
-    /// The report of this node's acceptor. The last long value stays after its reads. Otherwise a pipeline of short
-    /// commands on one key would make gigabytes of garbage in one turn.
-    /// </summary>
-    public Report OwnReport(RegisterAcceptor acceptor, ReadOnlySpan<byte> key)
-    {
-        var isLast = key.SequenceEqual(_last.Key);
-        var report = acceptor.Report(key, isLast ? _last.Report : default);
-        if (report.AcceptedValue?.Length > UnsharedBytesMax)
-        {
-            _last = (isLast ? _last.Key : key.ToArray(), report);
-        }
-        return report;
-    }
 
     /// <summary>Releases the report that a read holds, and returns the next one with the shared copy.</summary>
     public Report Replace(ulong hash, in Report held, Report next)

@@ -103,6 +103,6 @@ internal sealed class CheckpointTaker(
         return _running is { CanContinue: true } ? now : Instant.Never;
     }
 
-    private bool IsDue => records.LastRecord > _newestSound.Number && (_isWanted || records.Bytes - _bytesBefore
+    private bool IsDue => records.LastRecord > _newestSound.Number && (_isWanted || records.ReplayBytes - _bytesBefore
         >= Math.Max(options.JournalBytesMin, _lastBytes * options.JournalPerCheckpointMin));
 }

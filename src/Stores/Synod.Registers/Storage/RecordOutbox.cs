@@ -45,6 +45,12 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <summary>The bytes of all complete records since the start.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Whether values are recorded as patches, and what that has saved.</summary>
+    public PatchRecords Patches { get; } = new();
+
+    /// <summary>The work to replay all records since the start, in bytes of ordinary records.</summary>
+    public long ReplayBytes => Bytes + (Patches.ValueBytes / StateRecordCodec.CopiedPerReplayedByte);
+
     /// <summary>The number of the configuration in force.</summary>
     public ulong Configuration { get; set; }
 
@@ -66,18 +72,26 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
 
     /// <summary>Records the new state of a register.</summary>
     /// <returns>The number of the record.</returns>
-    public ulong Add(ReadOnlySpan<byte> key, ulong hash, in RegisterState state) => Add(
-        hash, new RegisterView(
-            key, state.Promised, state.AcceptedBallot, state.AcceptedValue.GetValueOrDefault().Span));
+    public ulong Add(ReadOnlySpan<byte> key, ulong hash, in RegisterState state, Patch? patch = null) => Add(
+        hash, new RegisterView(key, state.Promised, state.AcceptedBallot, state.AcceptedValue.GetValueOrDefault().Span),
+        patch);
 
-    /// <summary>Records the new state of a register.</summary>
+    /// <summary>Records the new state of a register. The base of a patch is its last recorded value.</summary>
     /// <returns>The number of the record.</returns>
-    public ulong Add(ulong hash, in RegisterView register)
+    public ulong Add(ulong hash, in RegisterView register, Patch? patch = null)
     {
         Gate?.Inspect(Contents.ContentHead.PayloadOf(register.Value));
         HadTransactions |= Contents.ContentHead.HasTransactions(register.Value);
-        MakeRoom(register.Key.Length + register.Value.Length);
-        StateRecordCodec.WriteState(_record, register);
+        if (patch is { } difference && Patches.TryAdd(difference, register.Value.Length))
+        {
+            MakeRoom(register.Key.Length + difference.Pieces.Length);
+            StateRecordCodec.WritePatched(_record, register, difference);
+        }
+        else
+        {
+            MakeRoom(register.Key.Length + register.Value.Length);
+            StateRecordCodec.WriteState(_record, register);
+        }
         return _recordOfKey[PlaceOf(hash)] = LastRecord + 1;
     }
 

@@ -106,7 +106,7 @@ internal sealed class RegisterStorage
         Records.Trim(_files!.CoveredUpTo.Number);
         _taker = new CheckpointTaker(
             Table, Expiries, Records, _options, _journalOptions.Identity, _fileBoxes.Pieces, _files.Newest,
-            _recovery.BytesReplayed);
+            _recovery.BytesReplayed + (Table.ResolvedBytes / StateRecordCodec.CopiedPerReplayedByte));
     }
 
     /// <summary>Shows the recovered payloads and all later ones to a gate.</summary>

@@ -1,5 +1,6 @@
 using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
+using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Copies;
@@ -16,6 +17,7 @@ public sealed class RegisterTable
     private const int EntryChunkLog = 12;
 
     private readonly ByteSlabs _bytes = new();
+    private readonly ByteWriter _patched = new(0);
     private readonly StructTable<RegisterEntry> _entries = new(EntryChunkLog);
 
     /// <summary>For each key the number of its entry.</summary>
@@ -43,6 +45,9 @@ public sealed class RegisterTable
 
     /// <summary>The highest round that was ever promised in a register of this table.</summary>
     internal ulong HighestRound { get; private set; }
+
+    /// <summary>The bytes of all results of <see cref="TryResolve"/>.</summary>
+    internal long ResolvedBytes { get; private set; }
 
     /// <summary>The state of a register; the default value if the table does not contain it.</summary>
     public RegisterState Find(ReadOnlySpan<byte> key)
@@ -109,6 +114,22 @@ public sealed class RegisterTable
         return position.Found;
     }
 
+    /// <summary>Computes the bytes that a patch makes of its base. They are valid until the next call.</summary>
+    /// <returns>False if the patch is malformed.</returns>
+    internal bool TryResolve(in RegisterView register, in Patch patch, out ReadOnlyMemory<byte> value)
+    {
+        value = default;
+        if (patch.LengthFrom(register.Value.Length) is not { } length)
+        {
+            return false;
+        }
+        _patched.Clear();
+        patch.Apply(register.Value, _patched.Take(length));
+        ResolvedBytes += length;
+        value = _patched.Memory;
+        return true;
+    }
+
     /// <summary>Raises the promise of a register, or adds the register without a value.</summary>
     internal void SetPromise(ReadOnlySpan<byte> key, Ballot promised)
     {
@@ -167,8 +188,7 @@ public sealed class RegisterTable
         // Often only the promise is new, so an equal value is not stored again.
         if (!_bytes[entry.Value].SequenceEqual(value))
         {
-            _bytes.Free(entry.Value);
-            entry.Value = _bytes.Store(value);
+            entry.Value = _bytes.Replace(entry.Value, value);
         }
     }
 

@@ -10,7 +10,7 @@ namespace Synod.Registers.Storage;
 /// <summary>
 /// One checkpoint of a table that keeps changing. A cursor walks over the registers in the order of their keys, one
 /// slice per turn. Recovery replays all records since the checkpoint began. This gives the newest states, because each
-/// record holds the complete state of its registers.
+/// record holds the complete state of its registers, or a patch that names the state before it.
 /// </summary>
 /// <remarks>
 /// The file is completed only after the journal has made all states in it durable. Otherwise a state could exist in the
@@ -41,8 +41,8 @@ internal sealed class RunningCheckpoint(
     /// <summary>The last record before the checkpoint. It names the file.</summary>
     public Slot BegunAfter { get; } = new(records.LastRecord);
 
-    /// <summary>The bytes of the journal at that time.</summary>
-    public long JournalBytes { get; } = records.Bytes;
+    /// <summary>The <see cref="RecordOutbox.ReplayBytes"/> at that time.</summary>
+    public long JournalBytes { get; } = records.ReplayBytes;
 
     /// <summary>Whether its last piece is made.</summary>
     public bool HasEnded => _stage == Stage.WaitingForFile;

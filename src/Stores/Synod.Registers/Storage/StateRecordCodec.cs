@@ -10,9 +10,9 @@ using Synod.Registers.Membership;
 namespace Synod.Registers.Storage;
 
 /// <summary>
-/// The journal records of an acceptor. A record is a sequence of entries: the complete new state of a register, a
-/// removed register, the ballot mark, the floor, horizons, a running time, or a change of members. Checkpoints contain
-/// the same entries.
+/// The journal records of an acceptor. A record is a sequence of entries: the new state of a register, whole or as a
+/// patch, a removed register, the ballot mark, the floor, horizons, a running time, or a change of members. Checkpoints
+/// contain the same entries, but no patches.
 /// </summary>
 internal static class StateRecordCodec
 {
@@ -38,11 +38,17 @@ internal static class StateRecordCodec
     /// <summary>Version 0.2.0 must refuse it at its start.</summary>
     public const byte Horizons = 10;
 
+    /// <summary>A state whose value is a patch of the one before it. It needs data format 7.</summary>
+    public const byte PatchedState = 11;
+
+    /// <summary>The replay of a patch copies its value. So many bytes take as long as a byte of the journal.</summary>
+    public const int CopiedPerReplayedByte = 128;
+
     /// <summary>A node cannot have run for longer: 1,000 years in milliseconds.</summary>
     private const ulong RunningTimeMax = 1000UL * 366 * 24 * 3600 * 1000;
 
     /// <summary>The most bytes of an entry besides key and value, with the running time that follows it.</summary>
-    public const int EntryBytesMax = 64;
+    public const int EntryBytesMax = 66;
 
     /// <summary>Appends the state of a register.</summary>
     public static void WriteState(ByteWriter writer, ReadOnlySpan<byte> key, in RegisterState state) => WriteState(
@@ -60,6 +66,17 @@ internal static class StateRecordCodec
         {
             writer.Bytes(register.Value);
         }
+    }
+
+    /// <summary>Appends the state of a register, with a patch in place of its value.</summary>
+    public static void WritePatched(ByteWriter writer, in RegisterView register, in Patch patch)
+    {
+        writer.U8(PatchedState);
+        writer.Bytes(register.Key);
+        writer.Ballot(register.Promised);
+        writer.Ballot(register.Accepted);
+        writer.Ballot(patch.Base);
+        writer.Bytes(patch.Pieces);
     }
 
     /// <summary>Appends that a register was removed.</summary>
@@ -126,13 +143,15 @@ internal static class StateRecordCodec
     {
         var reader = new ByteReader(record);
         var (last, value) = (ReadOnlyMemory<byte>.Empty, ReadOnlyMemory<byte>.Empty);
+        var isSkipped = table is null;
         while (!reader.IsAtEnd)
         {
-            switch (reader.U8())
+            var kind = reader.U8();
+            switch (kind)
             {
-                case State or StateInTransaction:
-                    (last, value) = ApplyState(ref reader, table);
-                    if (!reader.IsBad && table is not null)
+                case State or StateInTransaction or PatchedState:
+                    isSkipped = !TryApplyState(ref reader, kind, table, out last, out value);
+                    if (!isSkipped)
                     {
                         expiries.Recovered(last.Span, value.Span);
                     }
@@ -140,7 +159,7 @@ internal static class StateRecordCodec
                 case ExpiresSince:
                     var since = reader.U64();
                     if (since is 0 or > RunningTimeMax
-                        || (table is not null && !expiries.TryRecover(last.Span, value.Span, since)))
+                        || (!isSkipped && !expiries.TryRecover(last.Span, value.Span, since)))
                     {
                         reader.Bad();
                         break;
@@ -184,21 +203,41 @@ internal static class StateRecordCodec
         return !reader.IsBad;
     }
 
-    private static (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) ApplyState(
-        ref ByteReader reader, RegisterTable? table)
+    /// <returns>Whether the table has got the state.</returns>
+    private static bool TryApplyState(
+        ref ByteReader reader, byte kind, RegisterTable? table, out ReadOnlyMemory<byte> key,
+        out ReadOnlyMemory<byte> value)
     {
-        var key = reader.Bytes();
+        key = reader.Bytes();
         var (promised, accepted) = (reader.Ballot(), reader.Ballot());
-        var value = accepted.IsNone ? default : reader.Bytes();
-        if (promised.IsNone || promised < accepted || Math.Max(key.Length, value.Length) > SlabRef.LengthMax)
+        Ballot? baseBallot = kind == PatchedState ? reader.Ballot() : null;
+        value = accepted.IsNone ? default : reader.Bytes();
+        if (promised.IsNone || promised < accepted || baseBallot >= accepted
+            || Math.Max(key.Length, value.Length) > SlabRef.LengthMax)
         {
             reader.Bad();
         }
-        if (!reader.IsBad)
+        if (reader.IsBad || table is null)
         {
-            table?.Set(key.Span, promised, accepted, value.Span);
+            return false;
         }
-        return (key, value);
+        if (baseBallot is not null)
+        {
+            var patch = new Patch(baseBallot.Value, value);
+            table.TryView(key.Span, out var held);
+            var verdict = PatchRule.OfRecord(held.Accepted, accepted, patch);
+            if (verdict == PatchVerdict.Keep)
+            {
+                return false;
+            }
+            if (verdict == PatchVerdict.BaseMissing || !table.TryResolve(held, patch, out value))
+            {
+                reader.Bad();
+                return false;
+            }
+        }
+        table.Set(key.Span, promised, accepted, value.Span);
+        return true;
     }
 
     private static ulong Round(ref ByteReader reader)

@@ -12,7 +12,9 @@ public sealed class LongTransactionTests
 
     private static readonly string[] Keys = [.. Enumerable.Range(0, 200).Select(static number => $"{number:D3}")];
 
-    private readonly TestCluster _cluster = new(3, new RegisterOptions { StepBytesMax = WindowBytes });
+    /// <summary>The tests see the written values in the packets, so no value travels as a patch.</summary>
+    private readonly TestCluster _cluster =
+        new(3, new RegisterOptions { StepBytesMax = WindowBytes, ShortValueBytesMax = int.MaxValue });
 
     /// <summary>By sender and turn: the bytes for node 3.</summary>
     private readonly Dictionary<(NodeId, Instant), int> _sent = [];

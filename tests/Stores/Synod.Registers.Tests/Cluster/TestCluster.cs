@@ -58,6 +58,9 @@ internal sealed class TestCluster
 
     public Instant Now { get; private set; } = new(1_000_000_000);
 
+    /// <summary>Nodes that have asked for data format 7.</summary>
+    public SortedSet<int> PatchFormats { get; } = [];
+
     /// <summary>Nodes whose journals do nothing.</summary>
     public SortedSet<int> StalledDisks { get; } = [];
 
@@ -78,6 +81,8 @@ internal sealed class TestCluster
         {
             AllowsTransactions = () => AllowsTransactions,
             AllowsHorizons = () => AllowsHorizons,
+            HasPatchFormat = () => PatchFormats.Contains(number),
+            RequestPatchFormat = () => PatchFormats.Add(number),
             Clock = () => ClockOf(number),
             HasClockStopped = () => _noticedStops.Remove(number),
         });

@@ -81,6 +81,7 @@ internal sealed class TextFunction : IChangeFunction, IRegisterClasses
             },
             "version" => Written($"{current.Version}", ExpiryChange.Keep),
             "append" => Written(old + words[1], ExpiryChange.Keep),
+            "add" => Written(old + words[1], ExpiryChange.Keep) with { Outcome = default },
             "replace" => current.Payload is null ? default : Written(words[1], ExpiryChange.Keep),
             "big" => Written(new string('x', int.Parse(words[1], null)), ExpiryChange.Keep) with { Outcome = default },
             "delete" => new ChangeResult

@@ -79,6 +79,7 @@ internal sealed class StorageWorld
         {
         }
         Storage.Start(opening, _journalDisk);
+        Storage.Records.Patches.AreAllowed = static () => true;
 
         var last = opening.Report!.LastNumber;
         Assert.True(last >= persisted, $"record {persisted} was reported as durable, but the last one is {last}");
@@ -185,7 +186,16 @@ internal sealed class StorageWorld
                 break;
             default:
                 var state = RandomRegisters.State(_random, _round, valueBytesMax: 200);
-                records.Add(key, 0, state);
+                // As in an acceptor, the accepted ballot never falls.
+                state = state.AcceptedValue is null ? state : state with { AcceptedBallot = state.Promised };
+                Patch? patch = null;
+                if (Storage.Table.Find(key) is { AcceptedValue: { } before } old)
+                {
+                    byte[] after = [(byte)_round, .. before.Span[..(before.Length * 7 / 8)]];
+                    state = state with { AcceptedBallot = state.Promised, AcceptedValue = new Value(after) };
+                    patch = PatchSearch.Between(old.AcceptedBallot, before.Span, after);
+                }
+                records.Add(key, 0, state, patch);
                 Storage.Table.Set(key, state);
                 _present = _present with { States = _present.States.SetItem(key, state) };
                 break;

@@ -54,6 +54,13 @@ internal sealed class DurableRegisters
                         reader.Bytes();
                     }
                     break;
+                case StateRecordCodec.PatchedState:
+                    reader.Bytes();
+                    reader.Ballot();
+                    _accepted.Add(reader.Ballot());
+                    reader.Ballot();
+                    reader.Bytes();
+                    break;
                 case StateRecordCodec.Removed:
                     reader.Bytes();
                     break;

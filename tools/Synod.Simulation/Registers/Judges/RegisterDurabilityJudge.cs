@@ -138,6 +138,7 @@ internal sealed class RegisterDurabilityJudge
                 return;
             case MessageKind.Prepare or MessageKind.PrepareKnown or MessageKind.ConditionHolds:
             case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
+            case MessageKind.AcceptPatch or MessageKind.ForwardPatch:
             case MessageKind.Forward or MessageKind.ForwardStep:
                 RequireMark(reader.U64());
                 break;

@@ -60,6 +60,7 @@ internal sealed class LongValues(ClusterLife life, Chance chance)
             return;
         }
         var (value, began) = (new byte[_valueBytes], life.Now);
+        Array.Fill(value, (byte)_serial); // A similar value would travel as a patch, and load no link or disk.
         for (var at = 0; at < value.Length; at += 10_000)
         {
             BitConverter.TryWriteBytes(value.AsSpan(at), chance.Next()); // Equal chunks would be stored once.

@@ -154,6 +154,8 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
             AllowsTransactions = () => HasClients,
             AllowsHorizons = static () => true,
+            HasPatchFormat = () => context.Board.HasPatchFormat,
+            RequestPatchFormat = context.Board.RequestFormat7,
             RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
         _turns = new RegisterTurns(Node, _place, Copy, shares, gate, context.Board, _links, _logger);
