@@ -31,9 +31,12 @@ public sealed class RedisChanges : IChangeFunction, IRegisterClasses
         }
         var arguments = new Arguments(change);
         var register = new RegisterEdit(current, arguments.Now) { Halvings = arguments.Halvings };
-        return TryRun(register, arguments, s_outcome ??= new AnswerBuffer(RespLimits.OutcomeBytesMax), out var outcome)
-            ? register.Result(outcome)
-            : new() { Outcome = register is { Halvings: > 0, Work.Left: < 0 } ? WorkShare.Exceeded : outcome };
+        if (!TryRun(register, arguments, s_outcome ??= new AnswerBuffer(RespLimits.OutcomeBytesMax), out var outcome))
+        {
+            return new() { Outcome = register is { Halvings: > 0, Work.Left: < 0 } ? WorkShare.Exceeded : outcome };
+        }
+        register.EncodeFor(current);
+        return register.Result(outcome);
     }
 
     /// <inheritdoc/>

@@ -207,15 +207,14 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         {
             return;
         }
-        if (collection.Count == 0)
+        if (collection.Bytes == 0)
         {
             Delete();
             return;
         }
         collection.RequireStorable();
         Hold((int)collection.Bytes);
-        Work.Spend(_isStale
-            ? 0 : (Collection.EncodeSteps * collection.Count) + (collection.Bytes / WorkBudget.AllocatedBytesPerStep));
+        Work.Spend(_isStale ? 0 : collection.StepsToEncode);
         (Decoded, _isStale, _writes, _editable) = (collection, true, true, null);
     }
 
@@ -269,6 +268,19 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
             (copy._payload, copy._expiry, copy._writes, copy.TimeToLive, copy.Publications);
         (Decoded, _isStale, _editable) = (null, false, null);
         Hold(copy._heldBytes);
+    }
+
+    /// <summary>Encodes a changed collection into the memory of the round. Only the result may follow.</summary>
+    public void EncodeFor(in RegisterView current)
+    {
+        if (_isStale && current.Buffers is { } buffers)
+        {
+            var payload = buffers.Take(1 + (int)Decoded!.Bytes, current.Payload.GetValueOrDefault().Span);
+            payload.Span[0] = (byte)Decoded.Kind;
+            Decoded.Encode(payload.Span[1..]);
+            _payload = payload;
+            _isStale = false;
+        }
     }
 
     /// <summary>Creates the result of the edit: the new state of the register and the outcome.</summary>

@@ -1,18 +1,22 @@
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using static Synod.Api.Redis.Collections.Entries;
 
 namespace Synod.Api.Redis.Collections;
 
 /// <summary>
-/// The decoded hash, set, sorted set or list of a register. All commands of a script or transaction share it, so a
+/// The hash, set, sorted set or list of a register. All commands of a script or transaction share it, so a
 /// command checks its arguments before it changes the collection, and calls <see cref="RegisterEdit.Save"/> afterwards.
-/// In the register, each entry follows its length. Each change writes all entries, so a collection must be small.
+/// In the register, each entry follows its length. Each change copies all entries, so a collection must be small.
 /// </summary>
 /// <remarks>
 /// An element is one entry, or a name and its value. Decoding copies none, because an object for each would make the
 /// garbage collector the main cost. The number of an element is its offset in the register, or negative for a new one.
+/// <para>
+/// Most commands read or change one element. They work on the stored bytes, and their change is a <see cref="Splice"/>.
+/// The collection is decoded only when a command needs <see cref="Elements"/>.
+/// </para>
 /// </remarks>
 internal abstract class Collection
 {
@@ -23,30 +27,52 @@ internal abstract class Collection
     /// <summary>Up to this many lookups, a search is faster than building a hash table.</summary>
     protected const int SearchesMax = 8;
 
-    private const int DecodeSteps = 1;
+    /// <summary>Up to this many lookups, a search of the stored bytes is faster than decoding them.</summary>
+    private const int StoredSearchesMax = 3;
+
     private const int AddSteps = 8;
 
-    private readonly byte[] _stored;
     private readonly List<byte[]?> _added = [];
-    private readonly bool _hasValues;
+    private List<int>? _elements;
+    private Splice? _splice;
+    private int _storedSearches;
 
     protected Collection(ValueKind kind, ArraySegment<byte> stored, WorkBudget work)
     {
-        (Kind, Work, _stored, Bytes) = (kind, work, stored.Array ?? [], stored.Count);
-        _hasValues = kind is ValueKind.Hash or ValueKind.SortedSet;
-        Elements = Decode(stored.Offset, stored.Offset + stored.Count);
+        Kind = kind;
+        Work = work;
+        Bytes = stored.Count;
+        Stored = new StoredElements(stored, hasValues: kind is ValueKind.Hash or ValueKind.SortedSet, work);
+    }
+
+    /// <summary>The only change of a collection that is not decoded.</summary>
+    /// <param name="Removed">The stored element that it removes.</param>
+    /// <param name="Added">The new element.</param>
+    /// <param name="Before">The stored element before which the new one stands, or the end of them all.</param>
+    private readonly record struct Splice(int? Removed, int? Added, int Before)
+    {
+        public int Growth => (Added is null ? 0 : 1) - (Removed is null ? 0 : 1);
     }
 
     public ValueKind Kind { get; }
 
     public WorkBudget Work { get; }
 
-    public virtual int Count => Elements.Count;
+    public virtual int Count => _elements?.Count ?? (Stored.Count + _splice.GetValueOrDefault().Growth);
+
+    /// <summary>The work of <see cref="Encode"/>.</summary>
+    public long StepsToEncode =>
+        (_elements is null ? 0 : EncodeSteps * Count) + (Bytes / WorkBudget.AllocatedBytesPerStep);
 
     /// <summary>The size in the register.</summary>
     public long Bytes { get; private set; }
 
-    protected List<int> Elements { get; }
+    protected List<int> Elements => _elements ??= Decode();
+
+    protected StoredElements Stored { get; }
+
+    /// <summary>Whether <see cref="Stored"/> has all elements, so that the next change can be a splice.</summary>
+    protected bool IsAsStored => _elements is null && _splice is null;
 
     /// <summary>The elements as the register stores them. The changes have paid for any work to order them.</summary>
     protected virtual List<int> Ordered => Elements;
@@ -126,13 +152,48 @@ internal abstract class Collection
     /// <summary>Fills exactly <see cref="Bytes"/> bytes.</summary>
     public void Encode(Span<byte> buffer)
     {
-        foreach (var element in Ordered)
+        if (_elements is null)
         {
-            var bytes = BytesOf(element);
-            bytes.CopyTo(buffer);
-            buffer = buffer[bytes.Length..];
+            var (removed, added, before) = _splice ?? new Splice(null, null, Stored.End);
+            AppendStored(Stored.Start, before, removed, ref buffer);
+            Append(added is null ? default : BytesOf(added.Value), ref buffer);
+            AppendStored(before, Stored.End, removed, ref buffer);
+        }
+        else
+        {
+            AppendElements(ref buffer);
         }
         Paxos.Check.That(buffer.IsEmpty);
+    }
+
+    /// <summary>Searches the stored bytes for a name. The element is null if there is none.</summary>
+    /// <returns>False if the caller must search <see cref="Elements"/> instead.</returns>
+    protected bool TrySearchStored(ReadOnlySpan<byte> name, out int? element)
+    {
+        var searches = IsAsStored && ++_storedSearches <= StoredSearchesMax;
+        element = searches ? Stored.Find(name) : null;
+        return searches;
+    }
+
+    /// <summary>Makes the first change without decoding; see <see cref="Splice"/>.</summary>
+    protected void SpliceStored(int? removed, int? added, int before)
+    {
+        Paxos.Check.That(IsAsStored);
+        if (removed is { } element)
+        {
+            Free(element);
+        }
+        _splice = new Splice(removed, added, before);
+    }
+
+    /// <summary>Removes the result of <see cref="TrySearchStored"/>. Returns whether there was an element.</summary>
+    protected bool RemoveStored(int? element)
+    {
+        if (element is not null)
+        {
+            SpliceStored(element, added: null, Stored.End);
+        }
+        return element is not null;
     }
 
     protected ReadOnlySpan<byte> NameOf(int element) => EntryAt(Locate(element, out var start), start);
@@ -146,10 +207,10 @@ internal abstract class Collection
     /// <summary>Creates an element, which the caller puts at a place.</summary>
     protected int Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default)
     {
-        var bytes = new byte[SizeOf(name) + (_hasValues ? SizeOf(value) : 0)];
+        var bytes = new byte[SizeOf(name) + (Stored.HasValues ? SizeOf(value) : 0)];
         Work.Spend(AddSteps + (bytes.Length / WorkBudget.AllocatedBytesPerStep));
         Write(name, bytes);
-        if (_hasValues)
+        if (Stored.HasValues)
         {
             Write(value, bytes.AsSpan(SizeOf(name)));
         }
@@ -181,72 +242,65 @@ internal abstract class Collection
         _ => new FieldMap(kind, stored, work),
     };
 
-    private static int SizeOf(ReadOnlySpan<byte> entry) => entry.Length + 1 + (int.Log2(entry.Length) / 7);
-
-    private static void Write(ReadOnlySpan<byte> entry, Span<byte> buffer)
+    private static void Append(ReadOnlySpan<byte> bytes, ref Span<byte> buffer)
     {
-        var (length, end) = ((uint)entry.Length, 0);
-        for (; length >= 0x80; length >>= 7)
+        bytes.CopyTo(buffer);
+        buffer = buffer[bytes.Length..];
+    }
+
+    private void AppendStored(int start, int end, int? removed, ref Span<byte> buffer)
+    {
+        if (removed is { } gap && gap >= start && gap < end)
         {
-            buffer[end++] = (byte)(length | 0x80);
+            Append(Stored.Array.AsSpan(start..gap), ref buffer);
+            start = Stored.After(gap);
         }
-        buffer[end++] = (byte)length;
-        entry.CopyTo(buffer[end..]);
+        Append(Stored.Array.AsSpan(start..end), ref buffer);
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static (int Start, int Length) ReadLength(byte[] bytes, int at)
+    /// <summary>Stored elements that are still neighbours are copied together.</summary>
+    private void AppendElements(ref Span<byte> buffer)
     {
-        var length = bytes[at] & 0x7F;
-        for (var shift = 7; bytes[at++] >= 0x80; shift += 7)
+        var elements = CollectionsMarshal.AsSpan(Ordered);
+        for (var place = 0; place < elements.Length;)
         {
-            length |= (bytes[at] & 0x7F) << shift;
+            var first = elements[place++];
+            if (first < 0)
+            {
+                Append(BytesOf(first), ref buffer);
+                continue;
+            }
+            var end = Stored.After(first);
+            while (place < elements.Length && elements[place] == end)
+            {
+                end = Stored.After(elements[place++]);
+            }
+            Append(Stored.Array.AsSpan(first..end), ref buffer);
         }
-        return (at, length);
     }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ReadOnlySpan<byte> EntryAt(byte[] bytes, int at)
-    {
-        var (start, length) = ReadLength(bytes, at);
-        return bytes.AsSpan(start, length);
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int EndOfEntry(byte[] bytes, int at)
-    {
-        var (start, length) = ReadLength(bytes, at);
-        return start + length;
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int EndOfStored(int element) => EndOfEntry(_stored, _hasValues ? EndOfEntry(_stored, element) : element);
 
     private byte[] Locate(int element, out int start)
     {
         start = Math.Max(element, 0);
-        return element < 0 ? _added[~element]! : _stored;
+        return element < 0 ? _added[~element]! : Stored.Array;
     }
 
     private ReadOnlySpan<byte> BytesOf(int element) =>
-        element < 0 ? _added[~element] : _stored.AsSpan(element..EndOfStored(element));
+        element < 0 ? _added[~element] : Stored.Array.AsSpan(element..Stored.After(element));
 
-    private List<int> Decode(int start, int end)
+    private List<int> Decode()
     {
-        Work.Spend((end - start) / WorkBudget.ScannedBytesPerStep);
-        var (count, steps) = (0, _hasValues ? 2L * DecodeSteps : DecodeSteps);
-        for (var at = start; at < end && steps * count <= Work.Left; at = EndOfStored(at))
+        var elements = Stored.Decode();
+        var (removed, added, before) = _splice.GetValueOrDefault();
+        if (removed is not null)
         {
-            count++;
+            elements.RemoveAt(elements.BinarySearch(removed.Value));
         }
-        Work.Expect((steps + EncodeSteps) * count);
-        Work.Spend(steps * count);
-        var elements = new List<int>(count + 1); // Most changes add one element.
-        for (; start < end; start = EndOfStored(start))
+        if (added is not null)
         {
-            elements.Add(start);
+            var place = elements.BinarySearch(before);
+            elements.Insert(place < 0 ? ~place : place, added.Value);
         }
-        ArgumentOutOfRangeException.ThrowIfNotEqual(start, end);
         return elements;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class FieldMap(ValueKind kind, ArraySegment<byte> stored, WorkBu
     private int _searches;
     private int _gaps;
 
-    public override int Count => Elements.Count - _gaps;
+    public override int Count => base.Count - _gaps;
 
     protected override List<int> Ordered
     {
@@ -38,18 +38,26 @@ internal sealed class FieldMap(ValueKind kind, ArraySegment<byte> stored, WorkBu
     public static FieldMap? OpenSet(RegisterEdit register, ReplyWriter reply) =>
         (FieldMap?)Open(register, ValueKind.Set, reply);
 
-    public bool Contains(ReadOnlySpan<byte> name) => PlaceOf(name) is not null;
+    public bool Contains(ReadOnlySpan<byte> name) => Find(name) is not null;
 
     public bool TryGetValue(ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
-        var place = PlaceOf(name);
-        value = place is null ? default : ValueOf(Elements[place.Value]);
-        return place is not null;
+        var element = Find(name);
+        value = element is null ? default : ValueOf(element.Value);
+        return element is not null;
     }
 
     /// <summary>Adds a member, or sets a field. Returns whether the name is new.</summary>
     public bool Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default)
     {
+        if (TrySearchStored(name, out var old))
+        {
+            if (old is null || Kind == ValueKind.Hash)
+            {
+                SpliceStored(old, Add(name, value), before: old ?? Stored.End);
+            }
+            return old is null;
+        }
         if (PlaceOf(name) is not { } place)
         {
             Elements.Add(Add(name, value));
@@ -66,6 +74,10 @@ internal sealed class FieldMap(ValueKind kind, ArraySegment<byte> stored, WorkBu
 
     public override bool Remove(ReadOnlySpan<byte> name)
     {
+        if (TrySearchStored(name, out var old))
+        {
+            return RemoveStored(old);
+        }
         if (PlaceOf(name) is not { } place)
         {
             return false;
@@ -83,6 +95,9 @@ internal sealed class FieldMap(ValueKind kind, ArraySegment<byte> stored, WorkBu
         Elements[place] = Gap;
     }
 
+    private int? Find(ReadOnlySpan<byte> name) =>
+        TrySearchStored(name, out var element) ? element : PlaceOf(name) is { } place ? Elements[place] : null;
+
     private int? PlaceOf(ReadOnlySpan<byte> name)
     {
         if (_index is not null || ++_searches > SearchesMax)
@@ -90,9 +105,10 @@ internal sealed class FieldMap(ValueKind kind, ArraySegment<byte> stored, WorkBu
             return (_index ??= Index()).Find(name);
         }
         SpendSearch();
-        for (var place = 0; place < Elements.Count; place++)
+        var elements = Elements;
+        for (var place = 0; place < elements.Count; place++)
         {
-            if (Elements[place] != Gap && name.SequenceEqual(NameOf(Elements[place])))
+            if (elements[place] != Gap && name.SequenceEqual(NameOf(elements[place])))
             {
                 return place;
             }

@@ -72,10 +72,10 @@ internal static class HashCommands
         {
             return;
         }
-        var before = hash.Count;
+        var added = 0;
         for (var i = 2; i < arguments.Count; i += 2)
         {
-            hash.Put(arguments[i], arguments[i + 1]);
+            added += hash.Put(arguments[i], arguments[i + 1]) ? 1 : 0;
         }
         register.Save(hash);
         if (arguments.Is(0, "HMSET"u8))
@@ -84,7 +84,7 @@ internal static class HashCommands
         }
         else
         {
-            reply.Integer(hash.Count - before);
+            reply.Integer(added);
         }
     }
 

@@ -25,6 +25,11 @@ internal sealed class ItemList(ArraySegment<byte> stored, WorkBudget work) : Col
     /// <summary>Adds the arguments behind the key at one end, one after the other.</summary>
     public void Push(bool isLeft, Arguments arguments)
     {
+        if (IsAsStored && arguments.Count == 3)
+        {
+            SpliceStored(removed: null, Add(arguments[2]), before: isLeft ? Stored.Start : Stored.End);
+            return;
+        }
         var items = new int[arguments.Count - 2];
         for (var i = 0; i < items.Length; i++)
         {

@@ -31,13 +31,13 @@ internal static class SetCommands
         {
             return;
         }
-        var before = set.Count;
+        var added = 0;
         for (var i = 2; i < arguments.Count; i++)
         {
-            set.Put(arguments[i]);
+            added += set.Put(arguments[i]) ? 1 : 0;
         }
-        register.Save(set, hasChanged: set.Count > before);
-        reply.Integer(set.Count - before);
+        register.Save(set, hasChanged: added > 0);
+        reply.Integer(added);
     }
 
     private static void Contains(RegisterEdit register, Arguments arguments, ReplyWriter reply)

@@ -21,7 +21,7 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
     private int _searches;
     private int _insertions;
 
-    public override int Count => IsOrdered ? Elements.Count : _index!.Numbers.Count;
+    public override int Count => IsOrdered ? base.Count : _index!.Numbers.Count;
 
     protected override List<int> Ordered
     {
@@ -77,10 +77,15 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
     /// <summary>Sets the score of a member.</summary>
     public void Put(ReadOnlySpan<byte> member, double score)
     {
-        Remove(member);
         Span<byte> value = stackalloc byte[sizeof(double)];
         BinaryPrimitives.WriteDoubleLittleEndian(value, score);
         var element = Add(member, value);
+        if (TrySearchStored(member, out var old))
+        {
+            SpliceStored(old, element, before: FirstStoredAbove(element));
+            return;
+        }
+        Remove(member);
         if (KeepsOrder(member))
         {
             Elements.Insert(~Elements.BinarySearch(element, this), element);
@@ -90,6 +95,10 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
 
     public override bool Remove(ReadOnlySpan<byte> member)
     {
+        if (TrySearchStored(member, out var old))
+        {
+            return RemoveStored(old);
+        }
         if (Find(member) is not { } element)
         {
             return false;
@@ -127,8 +136,31 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
 
     private double ScoreOf(int element) => BinaryPrimitives.ReadDoubleLittleEndian(ValueOf(element));
 
+    private int FirstStoredAbove(int element)
+    {
+        var score = ScoreOf(element);
+        var passed = 0;
+        var other = Stored.Start;
+        for (; other < Stored.End; passed++)
+        {
+            var next = Stored.After(other);
+            var otherScore = BinaryPrimitives.ReadDoubleLittleEndian(Stored.Array.AsSpan(next - sizeof(double)));
+            if (otherScore >= score && Compare(other, element) > 0)
+            {
+                break;
+            }
+            other = next;
+        }
+        Work.Spend(SortSteps + passed + ((other - Stored.Start) / WorkBudget.CopiedBytesPerStep));
+        return other;
+    }
+
     private int? Find(ReadOnlySpan<byte> member)
     {
+        if (TrySearchStored(member, out var found))
+        {
+            return found;
+        }
         if (_index is not null || ++_searches > SearchesMax)
         {
             return Index().Find(member);

@@ -44,8 +44,8 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
     public void A_pipeline_on_large_collections_runs_in_pieces(bool isOrdered)
     {
         var (answers, steps) = RunPipeline(
-            isOrdered, ["RPUSH", "#", .. Enumerable.Repeat("", 60_000)], ForKeys("k", 96, "RPUSH # x"));
-        Assert.Equal(string.Concat(Enumerable.Repeat(":60001 ", 96)), answers);
+            isOrdered, ["RPUSH", "#", .. Enumerable.Repeat("", 60_000)], ForKeys("k", 96, "RPUSH # x y"));
+        Assert.Equal(string.Concat(Enumerable.Repeat(":60002 ", 96)), answers);
         Assert.InRange(steps.Max(), 300_000, StepsMax);
         Assert.InRange(steps.Count, 2, 6);
     }

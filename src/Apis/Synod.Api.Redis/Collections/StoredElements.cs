@@ -1,0 +1,82 @@
+using System.Runtime.CompilerServices;
+using Synod.Api.Redis.Changes;
+
+namespace Synod.Api.Redis.Collections;
+
+/// <summary>The elements of a collection in the bytes of its register. The number of each is its offset.</summary>
+internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, WorkBudget work)
+{
+    private int? _count;
+
+    public byte[] Array { get; } = stored.Array ?? [];
+
+    public int Start { get; } = stored.Offset;
+
+    public int End { get; } = stored.Offset + stored.Count;
+
+    public bool HasValues => hasValues;
+
+    public int Count => _count ??= CountAll();
+
+    /// <summary>Skipping an entry is one step of work.</summary>
+    private int StepsPerElement => hasValues ? 2 : 1;
+
+    /// <summary>The next element, or <see cref="End"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public int After(int element) =>
+        Entries.EndOfEntry(Array, hasValues ? Entries.EndOfEntry(Array, element) : element);
+
+    /// <summary>The element with a name, or null. The search skips from length to length.</summary>
+    public int? Find(ReadOnlySpan<byte> name)
+    {
+        var passedMax = work.Left / StepsPerElement;
+        var passed = 0;
+        var element = Start;
+        for (; element < End && passed <= passedMax; passed++)
+        {
+            // The names of one collection often begin alike, so the last byte rules out most of them.
+            var (start, length) = Entries.ReadLength(Array, element);
+            if (length == name.Length && (length == 0 || Array[start + length - 1] == name[^1])
+                && name.SequenceEqual(Array.AsSpan(start, length)))
+            {
+                break;
+            }
+            element = hasValues ? Entries.EndOfEntry(Array, start + length) : start + length;
+        }
+        work.Spend((StepsPerElement * passed) + ((element - Start) / WorkBudget.CopiedBytesPerStep));
+        if (element < End)
+        {
+            return element;
+        }
+        ArgumentOutOfRangeException.ThrowIfNotEqual(element, End);
+        _count = passed;
+        return null;
+    }
+
+    /// <summary>Lists all elements. The work was counted with <see cref="Count"/>.</summary>
+    public List<int> Decode()
+    {
+        work.Expect(Collection.EncodeSteps * Count);
+        var elements = new List<int>(Count + 1); // Most changes add one element.
+        for (var element = Start; element < End; element = After(element))
+        {
+            elements.Add(element);
+        }
+        return elements;
+    }
+
+    private int CountAll()
+    {
+        work.Spend((End - Start) / WorkBudget.ScannedBytesPerStep);
+        var countMax = work.Left / StepsPerElement;
+        var count = 0;
+        var element = Start;
+        for (; element < End && count <= countMax; element = After(element))
+        {
+            count++;
+        }
+        work.Spend(StepsPerElement * count);
+        ArgumentOutOfRangeException.ThrowIfNotEqual(element, End);
+        return count;
+    }
+}
