@@ -108,7 +108,7 @@ class Cluster:
             time.sleep(0.05)
         harness.fail(f"{self.system} has no leader")
 
-    def end(self):
+    def end(self) -> None:
         for node in self.nodes:
             if node.process and node.process.poll() is None:
                 node.process.send_signal(signal.SIGCONT)

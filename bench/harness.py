@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 
 INTERRUPTED = 130
 MEMORY_FILE_SYSTEMS = "tmpfs", "ramfs"
@@ -31,7 +32,7 @@ def executable(path):
     return os.path.abspath(path)
 
 
-def parser(description, port_base, ports):
+def parser(description: str, port_base: int, ports: int) -> argparse.ArgumentParser:
     """A parser with the options of every script."""
     result = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     result.add_argument("--synod", required=True, type=executable, metavar="PATH",
@@ -68,7 +69,7 @@ def need_ports(ports):
                 fail(f"port {port} is not free; choose other ports with --port-base")
 
 
-def data_folder(parent):
+def data_folder(parent: str) -> "tempfile.TemporaryDirectory[str]":
     """A new folder for a with statement, which deletes it."""
     try:
         os.makedirs(parent, exist_ok=True)
@@ -84,7 +85,7 @@ def data_folder(parent):
     return folder
 
 
-def run(main):
+def run(main: Callable[[], None]) -> None:
     """Calls main(). SIGTERM acts like Ctrl-C, so that the script stops its nodes and deletes their data."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:

@@ -41,12 +41,12 @@ class SynodNode(faults.Node):
 
 
 class SynodCluster(faults.Cluster):
-    def __init__(self, port_base, data, program, nodes=faults.NODES):
+    def __init__(self, port_base: int, data: str, program: str, nodes: int = faults.NODES) -> None:
         self.system = "synod"
         self.nodes = [SynodNode(number, port_base, data, program) for number in range(nodes)]
         self.text = ",".join(f"{node.name}={node.url(node.peer)}" for node in self.nodes)
 
-    def start(self):
+    def start(self) -> None:
         harness.need_ports(node.redis for node in self.nodes)
         super().start()
 
