@@ -77,7 +77,7 @@ internal sealed class RedisSuite : Suite
     private PipeClient? _client;
     private int _keys;
 
-    public override Dimension[] Dimensions => [new("keys", 200), new("members of the key", 200)];
+    public override Dimension[] Dimensions => [new("keys", 200), new("members of the key", 400)];
 
     public override StoreName[] Stores => [StoreName.Registers];
 
