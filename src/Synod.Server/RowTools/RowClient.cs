@@ -104,9 +104,10 @@ internal sealed class RowClient(IReadOnlyList<Uri> endpoints, ClientCredentials 
                 using (response)
                 {
                     var refusal = await RefusalAsync(response, cancellation).ConfigureAwait(false);
-                    refusals.Add(response.StatusCode == HttpStatusCode.ServiceUnavailable
-                        ? $"{address}: {refusal}"
-                        : throw new UserErrorException(refusal, ExitCode.Failed));
+                    // A proxy can send such a status after the instance has made an edit.
+                    throw response.StatusCode >= HttpStatusCode.InternalServerError
+                        ? new IOException(refusal)
+                        : new UserErrorException(refusal, ExitCode.Failed);
                 }
             }
             catch (Exception e) when (edit is null && e is EtcdException or IOException or TimeoutException)

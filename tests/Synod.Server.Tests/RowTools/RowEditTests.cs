@@ -184,8 +184,10 @@ public sealed class RowEditTests : RowsTest
         }
     }
 
-    [Fact]
-    public async Task A_broken_answer_gives_an_unknown_outcome_or_no_file()
+    [Theory]
+    [InlineData(null)]
+    [InlineData(StatusCodes.Status504GatewayTimeout)]
+    public async Task A_broken_answer_gives_an_unknown_outcome_or_no_file(int? statusOfProxy)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
@@ -197,6 +199,12 @@ public sealed class RowEditTests : RowsTest
             if (http.Request.Path == "/rows/edit")
             {
                 Interlocked.Increment(ref edits);
+                if (statusOfProxy is { } status)
+                {
+                    http.Response.StatusCode = status;
+                    await http.Response.WriteAsync("""{"message":"The request has timed out."}""");
+                    return;
+                }
                 http.Abort();
                 return;
             }
