@@ -22,6 +22,7 @@ internal static class ApplicationWording
         ("--cluster-secret", nameof(SynodNodeOptions.Secret)),
         ("--bump-revision", "skippedRevisions:"),
         ("--without", "without:"),
+        ("--voters. An application sets Voters", nameof(SynodNodeOptions.Voters)),
         ("--voters", nameof(SynodNodeOptions.Voters)),
         ("--founders", nameof(SynodNodeOptions.Founders)),
         ("--replace-after", nameof(SynodNodeOptions.ReplaceAfter)),

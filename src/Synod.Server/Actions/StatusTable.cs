@@ -174,7 +174,8 @@ internal sealed class StatusTable(
         if (rows.Where(static row => row.State is { CanFoundAgain: true }).ToList() is [_, ..] founders)
         {
             yield return $"The settings of {string.Join(", ", founders.Select(static row => row.Name))} could found a "
-                + "second cluster after the loss of a disk. Restart each with --initial-cluster-state existing.";
+                + "second cluster after the loss of a disk. Restart each with --initial-cluster-state existing. "
+                + "In an application, remove Init, and set Join.";
         }
         foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {

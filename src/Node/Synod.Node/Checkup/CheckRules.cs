@@ -134,7 +134,8 @@ internal static class CheckRules
         {
             yield return new(
                 "no_tls", member, $"it listens without TLS on {string.Join(", ", facts.PlainUrls)}",
-                "Turn on TLS with synod certs and --certs, or keep these ports in a private network.");
+                "Turn on TLS with synod certs and --certs, or keep these ports in a private network. An "
+                + "application needs CertificatesDirectory and https: URLs for TLS.");
         }
     }
 

@@ -21,7 +21,8 @@ internal static class LimitRules
         {
             LimitKind.Quota => Bytes(
                 "quota", "the quota of the keys",
-                "Delete keys, compact their history, or raise --quota-backend-bytes."),
+                "Delete keys, compact their history, or raise --quota-backend-bytes. An application sets "
+                + "StoreBytesMax."),
             LimitKind.Disk => Bytes("disk_space", "the disk of its data directory", "Free or add space."),
             LimitKind.Inodes => Count(
                 "disk_space", "the inodes of its disk", "Delete other files, or move to a larger file system."),

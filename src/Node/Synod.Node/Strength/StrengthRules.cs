@@ -38,7 +38,9 @@ internal static class StrengthRules
         if (counted.Count < votersWanted)
         {
             var problem = string.Create(CultureInfo.InvariantCulture, $"only {counted.Count} of {votersWanted} voters");
-            found.Add(new Weakness(stores, "", "few_voters", problem, "Start another instance, or lower --voters."));
+            found.Add(new Weakness(
+                stores, "", "few_voters", problem,
+                "Start another instance, or lower --voters. An application sets Voters."));
         }
         if (delaysChanges is not null && stores.Contains(delaysChanges))
         {
