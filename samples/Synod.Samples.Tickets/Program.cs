@@ -8,13 +8,14 @@
 //
 // Add "--Version 2" for the second version, also on a part of the instances; docs/embedding.md starts three.
 // The console is at http://127.0.0.1:5101/synod/#tables. This program also works trimmed, and with Native AOT.
-// Add "--Synod:ClientUrl http://127.0.0.1:2379" for "synod rows" and "synod backup"; see docs/state-operations.md.
+// Add "--Synod:ClientUrl http://127.0.0.1:2379 --Synod:AllowDataAccess true" for "synod rows" and "synod backup".
 var builder = WebApplication.CreateSlimBuilder(args);
 if (builder.Environment.IsDevelopment())
 {
     // Every user of the console may edit rows. In production: policy.RequireRole("support").
     builder.Services.AddAuthorizationBuilder().AddPolicy("repair", policy => policy.RequireAssertion(_ => true));
     builder.Configuration["Synod:RowEditPolicy"] = "repair";
+    builder.Configuration["Synod:AllowDataAccess"] ??= "true";
     builder.Configuration["Synod:AllowRowEdits"] ??= "true";
 }
 var app = builder.Configuration["Version"] == "2"

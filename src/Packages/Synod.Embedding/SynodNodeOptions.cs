@@ -85,14 +85,19 @@ public sealed class SynodNodeOptions
 
     /// <summary>
     /// Where this node serves other processes, for example <c>http://127.0.0.1:2379</c>: <c>synod status</c>,
-    /// <c>check</c>, <c>backup</c> and <c>rows</c>, and every client of etcd. Until the cluster has users, each client
-    /// of this address can read all data. By default only this process uses the node.
+    /// <c>synod check</c>, and every client of etcd. By default only this process uses the node.
     /// </summary>
     public string? ClientUrl { get; set; }
 
     /// <summary>
+    /// Whether <see cref="ClientUrl"/> also serves <c>synod rows</c> and <c>synod backup</c>. Until the cluster has
+    /// users, each client of that address can then read all data.
+    /// </summary>
+    public bool AllowDataAccess { get; set; }
+
+    /// <summary>
     /// Whether <c>synod rows</c> and the console may change rows through this instance. The command also needs a user
-    /// with the permission, and the console needs <see cref="RowEditPolicy"/>.
+    /// with the permission, and <see cref="AllowDataAccess"/>. The console needs <see cref="RowEditPolicy"/>.
     /// </summary>
     public bool AllowRowEdits { get; set; }
 

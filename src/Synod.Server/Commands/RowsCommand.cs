@@ -22,8 +22,9 @@ internal static class RowsCommand
           synod rows export rows.jsonl --backup monday.backup
           synod rows import rows.jsonl
 
-        An endpoint is the ClientUrl of an instance. Edits need its setting AllowRowEdits, and a user with the
-        permission readwrite for the key rows/STATE/TABLE. The exit code is 3 if the outcome of an edit is unknown.
+        An endpoint is the ClientUrl of an instance with the setting AllowDataAccess. Edits also need AllowRowEdits,
+        and a user with the permission readwrite for the key rows/STATE/TABLE.
+        The exit code is 3 if the outcome of an edit is unknown.
         """;
 
     public static Command Build()

@@ -135,6 +135,17 @@ public sealed class HostedServiceTests : IDisposable
         Assert.Equal("http://127.0.0.1:1", host.ListenClientUrls.Single().ToString());
     }
 
+    [Theory]
+    [InlineData("http://0.0.0.0:2379")]
+    [InlineData("http://[::]:2379")]
+    public void A_wildcard_for_clients_is_advertised_with_the_host_of_the_member(string url)
+    {
+        var host = HostSettings.Of(
+            new SynodNodeOptions { Name = "a", Members = { ["a"] = "http://a.example:5111" }, ClientUrl = url });
+        Assert.True(host.ListenClientUrls.Single().IsWildcard);
+        Assert.Equal("http://a.example:2379", host.AdvertiseClientUrls.Single().ToString());
+    }
+
     [Fact]
     public async Task A_node_can_be_added_twice_but_not_beside_a_client()
     {

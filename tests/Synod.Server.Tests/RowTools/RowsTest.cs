@@ -58,6 +58,7 @@ public abstract class RowsTest : IAsyncLifetime
         {
             DataDirectory = PathOf(Path.GetRandomFileName()),
             ClientUrl = Endpoint,
+            AllowDataAccess = true,
             AllowRowEdits = true,
             RequestTimeout = TimeSpan.FromMinutes(1),
         }.AddStateMachine<T>("billing");

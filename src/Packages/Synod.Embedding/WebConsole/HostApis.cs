@@ -5,6 +5,7 @@ using Synod.Api.Console;
 using Synod.Api.Console.Data;
 using Synod.Api.Console.Files;
 using Synod.Hosting;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
 using Synod.RowAccess;
 
@@ -17,6 +18,10 @@ namespace Synod.WebConsole;
 internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node) : IHttpApi
 {
     private const string RowsPath = "/rows/";
+
+    private const string DataIsClosed = "This instance serves neither rows nor backups. Start it with the setting "
+        + $"Synod:{nameof(SynodNodeOptions.AllowDataAccess)}=true. Until the cluster has users, each client of its "
+        + "ClientUrl can then read all data.";
 
     private static readonly SiteFiles s_files = new(typeof(HostApis).Assembly);
 
@@ -64,13 +69,26 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
     private Task ServeBackupAsync(HttpContext http)
     {
         http.Response.Headers.CacheControl = "no-store";
-        return _access.ServeAsync(http, needsRoot: true, client => BackupPage.ServeAsync(http, hosted, client));
+        return _access.ServeAsync(http, needsRoot: true, audit =>
+            TryRefuse(http, audit, "backup") ?? BackupPage.ServeAsync(http, hosted, audit));
     }
 
     private Task ServeRowsAsync(HttpContext http) => _access.ServeAsync(http, (audit, user) =>
     {
         var access = hosted.Authenticator.Access;
         var caller = RowCaller.OfClient(audit, access.RightsOf(user), access.IsEnabled, node.Options);
-        return _rows.ServeAsync(http, http.Request.Path.Value![RowsPath.Length..], caller);
+        return TryRefuse(http, caller.Audit, http.Request.Method)
+            ?? _rows.ServeAsync(http, http.Request.Path.Value![RowsPath.Length..], caller);
     });
+
+    /// <summary>A login cannot replace the setting, because without users any client can make itself root.</summary>
+    private Task? TryRefuse(HttpContext http, AuditClient audit, string action)
+    {
+        if (node.Options.AllowDataAccess)
+        {
+            return null;
+        }
+        audit.Denied(action, AuditObject.Of("page", http.Request.Path.Value));
+        return Answers.Error(http, StatusCodes.Status501NotImplemented, DataIsClosed);
+    }
 }
