@@ -24,6 +24,9 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     /// <summary>A count lacks the delay of its answer. After a longer round trip, the key is asked for again.</summary>
     private static readonly TimeSpan SlowAnswer = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The peer serves no client while it sorts its ages. An early repetition would double that.</summary>
+    private static readonly TimeSpan SortTimePerKey = TimeSpan.FromMicroseconds(1);
+
     private readonly List<byte[]> _batch = [];
 
     /// <summary>
@@ -41,6 +44,9 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     /// <summary>When the open question for runs was first sent; null without one.</summary>
     private Instant? _runsAskedAt;
 
+    /// <summary>The round trip of the last runs, if the node asks again because they were slow.</summary>
+    private TimeSpan? _slowRoundTrip;
+
     public NodeId Peer => peer;
 
     /// <summary>When the next turn is due.</summary>
@@ -49,6 +55,8 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     private bool IsAsking => _batch.Count > 0 || _runsAskedAt is not null;
 
     private bool KnowsRuns => context.Peers.Upgraded.Contains(context.Configuration.PlaceOf(peer));
+
+    private TimeSpan SortTime => _runsAskedAt is null ? TimeSpan.Zero : SortTimePerKey * context.Expiries.Count;
 
     private bool CanAsk => context.Peers.IsUp(peer);
 
@@ -95,7 +103,12 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
             var age = new Age(entry.Stamp, least.Value, null);
             hasRaised |= context.Expiries.TryRaise(context.Now, entry.KeyBytes, entry.Hash, age);
         }
-        _waiting = hasRaised && askedAt + SlowAnswer < context.Now ? null : unproven;
+        // The borders of runs move, so nearly each answer raises some count. That alone would never end the questions.
+        var roundTrip = context.Now - askedAt;
+        var isQuicker = _slowRoundTrip is not { } before || roundTrip + SlowAnswer < before;
+        var asksAgain = hasRaised && isQuicker && roundTrip > SlowAnswer + SortTime;
+        _slowRoundTrip = asksAgain ? roundTrip : null;
+        _waiting = asksAgain ? null : unproven;
         EndBatch(ticket);
     }
 
@@ -116,6 +129,7 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
         if (_clockStoppedAt != context.Expiries.StoppedAt)
         {
             (_clockStoppedAt, _waiting) = (context.Expiries.StoppedAt, null);
+            _slowRoundTrip = null;
             EndBatch(_ticket); // Its answer can be from before the stop.
         }
         if (!CanAsk)
@@ -137,7 +151,7 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
         }
         Send();
         // The pause grows, because the batch may still wait in the queue of a slow link.
-        _resendAt = context.Now + _patience;
+        _resendAt = context.Now + _patience + SortTime;
         _patience = _patience < context.Options.RequestTimeout ? _patience * 2 : _patience;
     }
 

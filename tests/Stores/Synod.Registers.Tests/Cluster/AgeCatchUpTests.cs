@@ -131,6 +131,56 @@ public sealed class AgeCatchUpTests
         }
     }
 
+    /// <summary>Runs grow with their age, so each answer has other borders and raises some counts.</summary>
+    [Fact]
+    public void A_link_that_stays_slow_carries_all_ages_only_twice()
+    {
+        for (var i = 0; i < 3000; i++)
+        {
+            _cluster.Begin(1, $"key{i}", "ttl 10000000 a");
+            _cluster.Step();
+            _cluster.Skip(i * i % 37);
+        }
+        _cluster.Pass(50);
+        Stop(2, 3);
+        _cluster.Skip(600_000);
+        HashSet<ulong> tickets = [];
+        _cluster.Network.Delay = static () => 500;
+        _cluster.Network.Passes = (_, _, packet) =>
+        {
+            if (KindOf(packet) == MessageKind.Ages)
+            {
+                tickets.Add(BitConverter.ToUInt64(packet.Span[(RegisterPacketHeader.Length + 1)..]));
+            }
+            return true;
+        };
+
+        _cluster.Restart(3);
+        _cluster.Pass(6000);
+
+        Assert.Equal(2, tickets.Count);
+    }
+
+    [Fact]
+    public void A_peer_gets_more_time_to_sort_more_ages()
+    {
+        Assert.True(PatienceAt(3000) > PatienceAt(1));
+
+        TimeSpan PatienceAt(int keys)
+        {
+            _cluster = new TestCluster(3, Options).Filled(keys, "ttl 100000 a");
+            List<Instant> answers = [];
+            _cluster.Network.Passes = (from, _, packet) =>
+            {
+                answers.AddRange(from.Number == 1 && HasAge(packet) ? [_cluster.Now] : []);
+                return !HasAge(packet);
+            };
+            Restart(3);
+            _cluster.Run(() => answers.Count == 3);
+            return answers[2] - answers[1];
+        }
+    }
+
     [Fact]
     public void The_predecessor_is_asked_for_each_key()
     {

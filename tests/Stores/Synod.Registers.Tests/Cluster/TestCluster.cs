@@ -188,6 +188,9 @@ internal sealed class TestCluster
 
     public void Pass(int milliseconds) => Run(() => milliseconds-- == 0);
 
+    /// <summary>Time passes without a turn.</summary>
+    public void Skip(int milliseconds) => Now += TimeSpan.FromMilliseconds(milliseconds);
+
     public string? Change(int node, string key, string change)
     {
         var request = Begin(node, key, change);
