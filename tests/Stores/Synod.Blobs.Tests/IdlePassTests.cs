@@ -24,15 +24,21 @@ public sealed class IdlePassTests
                 cluster.Run(() => upload.AddAsync(BitConverter.GetBytes(i)));
                 cluster.Run(() => PlacedNodes.CommitAsync(upload));
             }
-            HashSet<object> quorums = [];
-            cluster.Registers.Before = request =>
-            {
-                quorums.Add((request as ReadRequest)?.Walk ?? (request as ScanRequest)?.Shortcut ?? (object)request);
-                return null;
-            };
-            cluster.Run(cluster.PassAsync);
-            return quorums.Count;
+            return QuorumsOf(cluster, cluster.PassAsync);
         }
+    }
+
+    [Fact]
+    public void Enabling_versioning_reads_all_objects_in_one_walk()
+    {
+        var cluster = new ScriptedCluster();
+        var record = ObjectRecord.Empty.With(new ObjectVersion("v", DateTimeOffset.UnixEpoch));
+        for (var i = 0; i < 100; i++)
+        {
+            cluster.Run(() => cluster.Node.Catalog.UpdateAsync(PlacedNodes.Bucket.KeyOf($"k{i}"), _ => record));
+        }
+
+        Assert.Equal(1, QuorumsOf(cluster, () => cluster.Node.Catalog.FenceNullVersionsAsync(PlacedNodes.Bucket)));
     }
 
     [Fact]
@@ -99,5 +105,17 @@ public sealed class IdlePassTests
         Assert.False(RecordCodec.MayHaveMultiparts(RecordCodec.Write(record).Span));
         Assert.True(RecordCodec.MayHaveMultiparts(RecordCodec.Write(record.With(new Multipart(version, []))).Span));
         Assert.True(RecordCodec.MayHaveMultiparts([1, 1, 0, 0, 0, 255, 255, 255, 255]));
+    }
+
+    private static int QuorumsOf(ScriptedCluster cluster, Func<Task> action)
+    {
+        HashSet<object> quorums = [];
+        cluster.Registers.Before = request =>
+        {
+            quorums.Add((request as ReadRequest)?.Walk ?? (request as ScanRequest)?.Shortcut ?? (object)request);
+            return null;
+        };
+        cluster.Run(action);
+        return quorums.Count;
     }
 }

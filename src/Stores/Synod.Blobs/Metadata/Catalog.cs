@@ -104,17 +104,18 @@ public sealed class Catalog
     /// </summary>
     public async Task FenceNullVersionsAsync(Bucket bucket)
     {
+        var walk = new CopyWalk(); // Any state from after the change of the bucket suffices.
         var writing = Task.CompletedTask;
         await _registers.ForEachPageAsync(RegisterKeys.OfObject(bucket.KeyOf("")), async keys =>
         {
             await writing;
             writing = Task.WhenAll(keys.Select(FenceAsync));
-        });
+        }, walk);
         await writing;
 
         async Task FenceAsync(string key)
         {
-            var current = await _registers.ReadAsync(key);
+            var current = await _registers.ReadAsync(key, walk);
             if (RecordCodec.ReadObject(current.Payload).Versions.Any(static v => v.Id == ObjectVersion.NullId))
             {
                 // If this write fails, another one has had the same effect.

@@ -14,6 +14,11 @@ namespace Synod.Registers.Copies;
 /// </summary>
 internal sealed class CopyScans(RegisterContext context, ScanExchange scans)
 {
+    /// <summary>
+    /// Each count reads all doubtful keys. Above this sum, the other scans of a comparison run as ordinary ones.
+    /// </summary>
+    private const int ReadsMax = 32_768;
+
     private readonly List<ScanRequest> _waiting = [];
     private readonly List<ScanRequest> _served = [];
     private CopyComparison? _comparison;
@@ -106,9 +111,12 @@ internal sealed class CopyScans(RegisterContext context, ScanExchange scans)
     private void Answer(OwnCopy copy)
     {
         // All pages come first, because the reads of one scan can change registers.
-        var pages = _served.ConvertAll(scan => (Scan: scan, Page: scan.Shortcut!.Answer(copy, scan)));
+        var answered = Math.Min(_served.Count, ReadsMax / Math.Max(1, copy.Doubtful.Count));
+        var pages = _served[..answered].ConvertAll(scan => (Scan: scan, Page: scan.Shortcut!.Answer(copy, scan)));
+        var others = _served[answered..];
         End();
         pages.ForEach(each => scans.Complete(each.Scan, each.Page));
+        others.ForEach(scans.Add);
     }
 
     private void End()

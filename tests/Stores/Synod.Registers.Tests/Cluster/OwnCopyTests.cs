@@ -52,6 +52,35 @@ public sealed class OwnCopyTests
     }
 
     [Fact]
+    public void Many_counts_do_not_multiply_the_reads_of_one_comparison()
+    {
+        const int Missed = 2000;
+        _cluster.Without(3, () => _cluster.Filled(Missed, "set b"));
+
+        var scans = Enumerable.Range(0, 20).Select(_ => Begin(3, new KeyTally())).ToList();
+        _cluster.Run(() => scans.TrueForAll(static scan => scan.HasEnded));
+
+        var whole = scans.FindAll(static scan => scan.Next is null);
+        Assert.All(scans, static scan => Assert.Null(scan.Failure));
+        Assert.All(whole, static scan => Assert.Equal(Missed, scan.Keys!.Length));
+        Assert.InRange(whole.Count * Missed, Missed, 32_768);
+    }
+
+    /// <summary>A compare-and-set relies on it.</summary>
+    [Fact]
+    public void A_walk_shows_the_version_of_an_ordinary_read()
+    {
+        _cluster.Change(1, "key:00000001", "set b");
+        _cluster.Pass(20);
+        var walk = new CopyWalk();
+        List(3, walk);
+        var read = new TestRead("key:00000001");
+        _cluster[3].Submit(read);
+        _cluster.Run(() => read.HasEnded);
+        Assert.Equal(read.State!.Value.Version, walk.TryRead(read.Key)?.Version);
+    }
+
+    [Fact]
     public void A_restarted_node_knows_its_counts_and_marks()
     {
         _cluster.Filled(70, "ttl 100000 marked").Filled(3, "delete");
