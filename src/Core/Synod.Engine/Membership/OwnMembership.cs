@@ -12,6 +12,8 @@ namespace Synod.Engine.Membership;
 /// </summary>
 internal sealed class OwnMembership
 {
+    private static readonly TimeSpan FormatRetryAfter = TimeSpan.FromSeconds(10);
+
     private readonly NodeContext _node;
     private readonly LogHost _host;
     private readonly DataDirectory _directory;
@@ -25,6 +27,7 @@ internal sealed class OwnMembership
     private MemberList? _unsaved;
     private MemberList? _realCluster;
     private string? _fault;
+    private Instant? _formatRetryAt;
 
     public OwnMembership(NodeContext node, LogHost host, DataDirectory directory)
     {
@@ -67,9 +70,12 @@ internal sealed class OwnMembership
 
     private MemberList? List => _node.Members.List;
 
-    private bool NeedsLaterFormat => IsActive && ((_node.Members.WantsHorizonFormat && !Record.HasHorizons)
+    private bool NeedsLaterFormat => IsActive
+        && ((_node.Members.AwaitsValueFormat && !Record.HasValueFiles) || (WantsLaterFormat && _formatRetryAt is null));
+
+    private bool WantsLaterFormat => (_node.Members.WantsHorizonFormat && !Record.HasHorizons)
         || (_node.Members.WantsPatchFormat && !Record.HasPatches)
-        || ((_node.Members.WantsValueFormat || _node.Members.AwaitsValueFormat) && !Record.HasValueFiles));
+        || (_node.Members.WantsValueFormat && !Record.HasValueFiles);
 
     /// <summary>The configuration of slot 0, as far as the directory and the settings tell.</summary>
     public static Configuration FirstOf(NodeOptions options, DirectoryRecord record)
@@ -149,14 +155,7 @@ internal sealed class OwnMembership
                 return;
             }
         }
-        if (NeedsLaterFormat && _directory.Fault is null)
-        {
-            var hasPatches = Record.HasPatches || _node.Members.WantsPatchFormat;
-            var hasHorizons = hasPatches || Record.HasHorizons || _node.Members.WantsHorizonFormat;
-            _directory.BeginSave(
-                Record with { HasValueFiles = true, HasHorizons = hasHorizons, HasPatches = hasPatches });
-            _directory.Turn();
-        }
+        RaiseFormat(now);
 
         _node.Members.HasValueFormat = Record.HasValueFiles;
         _node.Members.HasPatchFormat = Record.HasPatches;
@@ -166,6 +165,31 @@ internal sealed class OwnMembership
         }
         // An active node does not need the saved list, because its log has it too. So a full disk does not stop it.
         _fault ??= Exclusion(list) ?? (IsActive && !_node.Members.AwaitsValueFormat ? null : _directory.Fault);
+    }
+
+    /// <summary>
+    /// A format for which no journal waits is tried again after a full disk. Otherwise an ordinary write of a client
+    /// could end all saves until a restart.
+    /// </summary>
+    private void RaiseFormat(Instant now)
+    {
+        if (_directory.TakePostponement())
+        {
+            _formatRetryAt = now + FormatRetryAfter;
+        }
+        else if (now >= _formatRetryAt)
+        {
+            _formatRetryAt = null;
+        }
+        if (NeedsLaterFormat && _directory.Fault is null)
+        {
+            var hasPatches = Record.HasPatches || _node.Members.WantsPatchFormat;
+            var hasHorizons = hasPatches || Record.HasHorizons || _node.Members.WantsHorizonFormat;
+            _directory.BeginSave(
+                Record with { HasValueFiles = true, HasHorizons = hasHorizons, HasPatches = hasPatches },
+                canWait: !_node.Members.AwaitsValueFormat);
+            _directory.Turn();
+        }
     }
 
     private static string FoundedAgain(MemberList real) =>

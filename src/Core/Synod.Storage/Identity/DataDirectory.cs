@@ -29,6 +29,8 @@ public sealed class DataDirectory
     private byte[] _bytes = [];
     private volatile DirectoryRecord? _next;
     private bool _lacksSpace;
+    private bool _canWait;
+    private bool _wasPostponed;
 
     /// <summary>Whether the node could vote with each readable copy. They differ at most in the member list.</summary>
     private readonly bool _isEachCopyEnough;
@@ -45,8 +47,8 @@ public sealed class DataDirectory
         {
             throw new DirectoryRefusedException(
                 "The data directory has a format that this version of Synod does not know."
-                + " Start the version that wrote it, save a snapshot there (synod snapshot save),"
-                + " and restore it with this version (synod snapshot restore).");
+                + " Start the version that wrote it, take a backup there (synod backup),"
+                + " and restore it with this version (synod restore).");
         }
         foreach (var copy in found)
         {
@@ -114,7 +116,10 @@ public sealed class DataDirectory
     }
 
     /// <summary>Starts a save. There is one at a time.</summary>
-    public void BeginSave(DirectoryRecord record)
+    public void BeginSave(DirectoryRecord record) => BeginSave(record, canWait: false);
+
+    /// <summary>If a save can wait, a full disk is no <see cref="Fault"/>. The owner repeats that save later.</summary>
+    internal void BeginSave(DirectoryRecord record, bool canWait)
     {
         Check.That(!IsSaving && Fault is null);
         Check.That(Record is null || record.Identity == Record.Identity);
@@ -124,7 +129,16 @@ public sealed class DataDirectory
         }
         _bytes = DirectoryText.Write(record, checked(_serial + 1));
         _copiesToWrite = s_files.Length;
+        _canWait = canWait;
         SubmitCopy();
+    }
+
+    /// <summary>Whether a save that can wait has found no space since the last call.</summary>
+    internal bool TakePostponement()
+    {
+        var wasPostponed = _wasPostponed;
+        _wasPostponed = false;
+        return wasPostponed;
     }
 
     /// <summary>Processes completions of the disk.</summary>
@@ -134,6 +148,12 @@ public sealed class DataDirectory
         while (IsSaving && _disk.TryTakeCompletion(out var completion))
         {
             Check.That(completion.Id == _requestId);
+            if (completion.OutOfSpace && _canWait)
+            {
+                _wasPostponed = true;
+                _next = null;
+                return true;
+            }
             if (completion.Error is not null)
             {
                 Fault = $"The identity of the data directory could not be saved: {completion.Error}.";

@@ -17,7 +17,7 @@ internal sealed class MemoryDisk : IDisk
         return this;
     }
 
-    /// <summary>Whether files that grow by appends find no space.</summary>
+    /// <summary>Whether files that grow by appends, or are replaced, find no space.</summary>
     public bool IsFull { get; set; }
 
     public long BytesRead { get; private set; }
@@ -59,7 +59,7 @@ internal sealed class MemoryDisk : IDisk
 
     public void Submit(in DiskRequest request)
     {
-        if (IsFull && request.Operation == DiskOperation.AppendAside)
+        if (IsFull && request.Operation is DiskOperation.AppendAside or DiskOperation.ReplaceWhole)
         {
             _done.Enqueue(new DiskCompletion(request.Id, "no space", OutOfSpace: true));
             return;

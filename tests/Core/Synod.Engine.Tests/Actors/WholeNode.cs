@@ -36,8 +36,7 @@ internal sealed class WholeNode
         _seed = before?._seed + 1 ?? seed; // Each life needs its own, or its session would be taken for the one before.
         var self = new NodeId(1);
         var identity = new DataIdentity(17);
-        var disk = new MemoryDisk();
-        var directory = Directory = new DataDirectory(disk);
+        var directory = Directory = new DataDirectory(IdentityDisk);
         var options = new KeyValueOptions
         {
             Self = self,
@@ -97,6 +96,8 @@ internal sealed class WholeNode
     public Action? OnPauseEnded { get; set; }
 
     public DataDirectory Directory { get; }
+
+    public MemoryDisk IdentityDisk { get; } = new();
 
     public MemoryDisk JournalDisk => _journalDisk;
 
