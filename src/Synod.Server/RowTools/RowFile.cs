@@ -16,11 +16,10 @@ internal static class RowFile
         """Each line is one object: {"state":"...","table":"...","key":"...","value":...}. jq -c writes such lines""";
 
     /// <summary>The rows from the beginning of the file, with the numbers of their lines.</summary>
-    /// <exception cref="UserErrorException">A line is no row, or repeats a key.</exception>
+    /// <exception cref="UserErrorException">A line is no row.</exception>
     public static IEnumerable<(int Number, RowLine Row)> Read(Stream file)
     {
         using var reader = Open(file);
-        Dictionary<(string State, string Table, string Key), int> numbers = [];
         Dictionary<(string State, string Name, uint? Format), RowLine> described = [];
         for (var number = 1; ReadLine(reader, number) is { } text; number++)
         {
@@ -29,11 +28,6 @@ internal static class RowFile
                 continue;
             }
             var row = Parse(text, number);
-            var key = (row.State, row.Table, row.Key);
-            if (!numbers.TryAdd(key, number))
-            {
-                throw Mistake(number, $"line {numbers[key]} has the same key. Remove one of them");
-            }
             var format = (row.State, row.FormatName, row.Format);
             if (row.Enums is not null)
             {

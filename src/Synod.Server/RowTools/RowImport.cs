@@ -16,6 +16,11 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
     /// <summary>A request takes no further row after this many characters.</summary>
     private const int BatchLengthMax = 256 << 10;
 
+    /// <summary>The first pass keeps each key in memory.</summary>
+    private const int RowsMax = 10_000_000;
+
+    private readonly Dictionary<(string State, string Table, string? Key), int> _lineNumbers = [];
+
     public async Task<int> RunAsync(string path, bool isDryRun, CancellationToken cancellation)
     {
         using var file = Directory.Exists(path) ? throw new IOException($"{path} is a directory") : File.OpenRead(path);
@@ -74,6 +79,10 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
                 var results = await client.EditAsync(request, cancellation).ConfigureAwait(false);
                 foreach (var (line, result) in batch.Zip(results))
                 {
+                    if (isDryRun)
+                    {
+                        NoteKey(line.Number, (line.Row.State, line.Row.Table, result.Key));
+                    }
                     tally.Add(line.Number, result);
                 }
                 progress.Show(isDryRun ? "checking" : "writing", file.Position, file.Length);
@@ -84,6 +93,19 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
             tally.Stop ??= e.Message;
         }
         return tally;
+    }
+
+    private void NoteKey(int number, (string State, string Table, string? Key) key)
+    {
+        if (!_lineNumbers.TryAdd(key, number))
+        {
+            throw new UserErrorException(
+                $"line {number}: line {_lineNumbers[key]} has the same key. Remove one of them", ExitCode.Failed);
+        }
+        if (_lineNumbers.Count > RowsMax)
+        {
+            throw new UserErrorException($"the file has more than {RowsMax} rows; split it", ExitCode.Failed);
+        }
     }
 
     private int Conclude(Tally tally, bool isDryRun)

@@ -17,6 +17,11 @@ internal readonly record struct PayerId(long Value);
 
 internal sealed record Payer(PayerId Parent);
 
+internal sealed record Price(int Net)
+{
+    public int Gross => Net * 119 / 100;
+}
+
 /// <summary>The first version of an application. Its totals are cents.</summary>
 internal sealed class Billing() : TypedStateMachine(BillingJson.Default)
 {
@@ -31,6 +36,8 @@ internal sealed class Billing() : TypedStateMachine(BillingJson.Default)
     public Table<PayerId, Payer> Payers => Table<PayerId, Payer>("payers");
 
     public TableIndex<Payer> ByParent => Payers.Index(nameof(Payer.Parent));
+
+    public Table<List<Price>> Prices => Table<List<Price>>("prices");
 
     public Cell<long> Moved => Cell("moved", 0L);
 }
@@ -70,5 +77,5 @@ internal sealed class NextBilling() : TypedStateMachine(BillingJson.Default)
 }
 
 [JsonSerializable(typeof(Bill)), JsonSerializable(typeof(NextBill)), JsonSerializable(typeof(Transfer))]
-[JsonSerializable(typeof(Payer))]
+[JsonSerializable(typeof(Payer)), JsonSerializable(typeof(List<Price>))]
 internal sealed partial class BillingJson : JsonSerializerContext;

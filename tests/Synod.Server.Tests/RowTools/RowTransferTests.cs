@@ -88,6 +88,29 @@ public sealed class RowTransferTests : RowsTest
     }
 
     [Fact]
+    public async Task An_import_replaces_no_exported_amount_by_a_calculation()
+    {
+        await StartAsync<Billing>();
+        await RequireLoginsAsync();
+
+        await RefusedAsync("$[0].Gross", "import", Exported("""[{"Net":100,"Gross":107}]"""));
+        await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200}]"""));
+
+        string Exported(string prices) => FileOf(LineOf("a", prices + ",\"format\":0", "prices"));
+    }
+
+    [Fact]
+    public async Task Two_spellings_of_an_id_are_one_key()
+    {
+        const string Payer = """{"Parent":{"Value":7}}""";
+        await StartAsync<Billing>();
+        await RequireLoginsAsync();
+        var file = FileOf(LineOf("42", Payer, "payers"), LineOf("042", Payer, "payers"));
+
+        await RefusedAsync("line 2: line 1 has the same key", "import", file, "--overwrite");
+    }
+
+    [Fact]
     public async Task A_file_is_read_exactly_or_refused_with_its_line()
     {
         await StartAsync<Billing>();

@@ -75,7 +75,11 @@ internal enum EditOutcome
     Unknown,
 }
 
-internal sealed record EditResult(EditOutcome Outcome, string? Message = null);
+internal sealed record EditResult(EditOutcome Outcome, string? Message = null)
+{
+    /// <summary>In a dry run, the key as it is stored. A typed id has several spellings.</summary>
+    public string? Key { get; init; }
+}
 
 /// <summary>A row for the console. The value is a text, because JavaScript would round long numbers.</summary>
 /// <param name="Text">Null if the row does not exist.</param>

@@ -109,10 +109,28 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
     {
         var codec = RowCodec.ForReading(StoredRows.WithEnumsOf(line, view.Rows), view.Machine.Json);
         var read = codec.Read(_key, new Row(Given, line.Format!.Value), format);
-        return read.Unknown is [var unknown, ..]
-            ? throw new StateFormatException(
+        if (read.Unknown is [var unknown, ..])
+        {
+            throw new StateFormatException(
                 $"{format.Type.Name} has no property {unknown.Place.Path}.{unknown.Members.First().Key}. Correct or "
-                + "remove it, or use a version of the application that has it.")
-            : read.Value!;
+                + "remove it, or use a version of the application that has it.");
+        }
+        RefuseShadowedValues(view.Machine.Json, format);
+        return read.Value!;
+    }
+
+    /// <summary>A line does not say whether its writer has stored or calculated a value.</summary>
+    private void RefuseShadowedValues(StateJson json, RowFormat format)
+    {
+        var upgraded = format.Upgrade(json.Stored.Parse(Given)!, line.Format!.Value);
+        var objects = CalculatingObject.StoredIn(
+            _key, JsonPlace.AllOf(upgraded, json.ContractOf(format.Type)),
+            static (place, property) => place.StoredNameOf(property) is not null);
+        if (objects.FirstOrDefault(static each => each.ShadowedName is not null) is { } found)
+        {
+            throw new StateFormatException(
+                $"{found.Place.Type.Name} calculates another value for {found.Place.Path}.{found.ShadowedName}. Give "
+                + "the property a setter to keep the value, or remove it from the line.");
+        }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class StateEditor(TypedState state)
         var edits = request.Rows.Select(line => new RowEdit(request.Kind, line));
         if (request.IsDryRun)
         {
-            return [.. edits.Select(edit => Try(edit, view))];
+            return [.. edits.Zip(request.Rows, (edit, line) => Try(edit, view) with { Key = line.Key })];
         }
         var results = await Task.WhenAll(edits.Select(CommitAsync)).ConfigureAwait(false);
         Record(request, results, audit);
