@@ -51,11 +51,36 @@ public sealed class StateShape
             join same in other._tables on own.Name equals same.Name
             from doubt in own.DoubtsAbout(same).Union(same.DoubtsAbout(own))
             select doubt;
-        return [.. CertainConflictsWith(other), .. doubts];
+        return [.. Compare(other), .. doubts];
     }
 
-    /// <summary>The health check reports only these, because an unchanged application can have doubts.</summary>
-    internal IReadOnlyList<string> CertainConflictsWith(StateShape other)
+    /// <inheritdoc cref="ConflictsWith(StateShape)"/>
+    /// <param name="other">The earlier version.</param>
+    /// <param name="allowNewEnumMembers">
+    /// Accepts the members that this version adds to enums. Store none of them while the earlier version runs, because
+    /// it refuses such a row. A removed, renamed or renumbered member is still a conflict.
+    /// </param>
+    public IReadOnlyList<string> ConflictsWith(StateShape other, bool allowNewEnumMembers)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return (allowNewEnumMembers ? WithoutNewMembers(other) : this).ConflictsWith(other);
+    }
+
+    /// <summary>The shape as JSON, for a file beside the tests.</summary>
+    public override string ToString() =>
+        JsonSerializer.Serialize(_tables, s_indented.GetTypeInfo(typeof(TableShape[])));
+
+    /// <summary>
+    /// The health check reports only these, because an unchanged application can have doubts. A new member of an enum
+    /// is harmless until a row has it, and the check of the rows reports that.
+    /// </summary>
+    internal IReadOnlyList<string> CertainConflictsWith(StateShape other) =>
+        WithoutNewMembers(other).Compare(other.WithoutNewMembers(this));
+
+    private StateShape WithoutNewMembers(StateShape other) => new(Array.ConvertAll(
+        _tables, own => own.WithoutNewMembers(Array.Find(other._tables, same => same.Name == own.Name) ?? own)));
+
+    private List<string> Compare(StateShape other)
     {
         return
         [
@@ -68,8 +93,4 @@ public sealed class StateShape
 
         static string NameOf(TableShape table) => table.Name;
     }
-
-    /// <summary>The shape as JSON, for a file beside the tests.</summary>
-    public override string ToString() =>
-        JsonSerializer.Serialize(_tables, s_indented.GetTypeInfo(typeof(TableShape[])));
 }

@@ -77,6 +77,16 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
         }
     }
 
+    /// <summary>This shape without the members that it adds to the enums of another version.</summary>
+    public TableShape WithoutNewMembers(TableShape other)
+    {
+        var renamed = other.WithNamesOf(Upgrades);
+        return this with
+        {
+            Values = Array.ConvertAll(Values, own => own.WithoutNewMembers(renamed.Find(own.Path) ?? own)),
+        };
+    }
+
     /// <summary>This shape with the paths that it has in a version with more or fewer renames.</summary>
     public TableShape WithNamesOf(UpgradeShape[] upgrades) => Upgrades.Skip(upgrades.Length).Reverse()
         .Select(static undone => undone with { From = undone.To, To = undone.From })

@@ -43,7 +43,7 @@ internal sealed class TypeShapes(JsonSerializerContext context)
     private static string? DetailOf(JsonTypeInfo? contract, JsonNumberHandling numbers) => contract switch
     {
         { Kind: JsonTypeInfoKind.Enumerable } => OrderOf(contract.Type),
-        { KeyType: { IsEnum: true } key } => $"keys {string.Join(", ", Enum.GetNames(key))}",
+        { KeyType: { IsEnum: true } key } => ValueShape.EnumKeys + string.Join(", ", Enum.GetNames(key)),
         { KeyType: { } key } => key.Namespace == nameof(System) ? ValueShape.PlainKeys + key.Name : "converted keys",
         { Kind: JsonTypeInfoKind.Object } when contract.Options.ReferenceHandler == ReferenceHandler.Preserve =>
             ValueShape.WithReferences,

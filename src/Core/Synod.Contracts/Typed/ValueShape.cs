@@ -28,6 +28,9 @@ internal sealed record ValueShape(
     /// <summary>Begins the detail of a dictionary whose keys are no enum.</summary>
     public const string PlainKeys = "keys of ";
 
+    /// <summary>Precedes the names of an enum in the detail of a dictionary with such keys.</summary>
+    public const string EnumKeys = "keys ";
+
     [JsonIgnore]
     public bool IsStored => Role == PropertyRole.Stored || (Role == PropertyRole.Unknown && IsRequired);
 
@@ -49,6 +52,20 @@ internal sealed record ValueShape(
         return haveRoles && (OmitsAgainst(other) || other.OmitsAgainst(this))
             ? $"one version omits {Path} if it is null or 0, and the other does not have that default"
             : null;
+    }
+
+    /// <summary>This place with the enum of another version, if its own enum only has further members.</summary>
+    public ValueShape WithoutNewMembers(ValueShape other)
+    {
+        if (other.Detail is { } keys && keys.StartsWith(EnumKeys, StringComparison.Ordinal)
+            && Detail?.StartsWith(keys + ", ", StringComparison.Ordinal) == true)
+        {
+            return this with { Detail = keys };
+        }
+        // A new member 0 stays a conflict, because rows have that value without any use of the member.
+        var numbers = (other.Members ?? []).Select(static member => PartsOf(member)[0]).Append("0").ToList();
+        var common = this with { Members = Members?.Where(member => numbers.Contains(PartsOf(member)[0])).ToArray() };
+        return common.HasMembersOf(other) ? common : this;
     }
 
     /// <summary>Why another version must not lack this place; null if it may.</summary>

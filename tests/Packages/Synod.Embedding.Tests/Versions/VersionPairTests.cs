@@ -6,6 +6,7 @@ namespace Synod.Embedding.Tests.Versions;
 
 /// <summary>
 /// Without a conflict, each version reads and changes the rows of the other without a loss. With one, it may also fail.
+/// If the only conflict is a new member of an enum, only a row with that member may fail.
 /// </summary>
 public sealed partial class VersionPairTests(ITestOutputHelper output)
 {
@@ -16,6 +17,9 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
     private interface IPair
     {
         IReadOnlyList<string> Conflicts { get; }
+
+        /// <summary>Whether a conflict remains if new members of enums are allowed, or the last row has one.</summary>
+        bool MayRefuse { get; }
 
         /// <exception cref="StateFormatException">A version refuses the row.</exception>
         void Exchange(Random random, Action<string> report);
@@ -30,6 +34,27 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
             Judge(writer, reader, seed: 1);
         }
         Conclude(types.Length * types.Length);
+    }
+
+    [Theory]
+    [InlineData(typeof(RandomTypes.Stage), typeof(RandomTypes.Appended), true)]
+    [InlineData(typeof(Dictionary<RandomTypes.Stage, int>), typeof(Dictionary<RandomTypes.Appended, int>), true)]
+    [InlineData(typeof(RandomTypes.Appended), typeof(RandomTypes.Stage), false)]
+    [InlineData(typeof(RandomTypes.Stage), typeof(RandomTypes.Inserted), false)]
+    [InlineData(typeof(RandomTypes.Named), typeof(RandomTypes.Appended), false)]
+    public void Only_an_appended_member_of_an_enum_can_be_allowed(Type earlier, Type later, bool isAllowed)
+    {
+        var form = RandomTypes.Forms.First(static each => each.IsSubclassOf(typeof(Storing)));
+        var (old, next) = (form.MakeGenericType(earlier), form.MakeGenericType(later));
+        Judge(old, next, seed: 1);
+        Judge(next, old, seed: 1);
+
+        Assert.Empty(_violations);
+        Assert.NotEmpty(ShapeOf(next).ConflictsWith(ShapeOf(old)));
+        Assert.Equal(isAllowed, ShapeOf(next).ConflictsWith(ShapeOf(old), allowNewEnumMembers: true) is []);
+
+        static StateShape ShapeOf(Type row) =>
+            new(((TypedStateMachine)Activator.CreateInstance(typeof(Version<>).MakeGenericType(row))!).Schema.Tables);
     }
 
     [Fact]
@@ -70,7 +95,7 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
             {
                 pair.Exchange(random, Report);
             }
-            catch (StateFormatException) when (conflicts.Count > 0)
+            catch (StateFormatException) when (conflicts.Count > 0 && pair.MayRefuse)
             {
                 _refused++;
             }
@@ -98,6 +123,11 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
         where TWriter : Form
         where TReader : Form
     {
+        private bool _hasNewMember;
+
+        public bool MayRefuse => _hasNewMember
+            || StateShape.Of<Version<TReader>>().CertainConflictsWith(StateShape.Of<Version<TWriter>>()).Count > 0;
+
         public IReadOnlyList<string> Conflicts => StateShape.Of<Version<TReader>>()
             .ConflictsWith(StateShape.Parse(StateShape.Of<Version<TWriter>>().ToString()));
 
@@ -107,6 +137,7 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
             var reader = writer.StartBeside<Version<TReader>>();
             var row = (TWriter)RandomTypes.ValueOf(typeof(TWriter), random)!;
             var data = RandomTypes.DataOf<Storing>(row).ToList();
+            _hasNewMember = data.Exists(static each => each.Text == nameof(RandomTypes.Appended.Refunded));
             writer.Run(state => state.All["a"] = row);
 
             foreach (var (path, text) in RandomTypes.DataOf<Showing>(reader.State.All["a"]))
