@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Synod.Api.Console.Tables;
 using Synod.Contracts.Typed;
 
@@ -50,7 +51,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
             return new(EditOutcome.Unchanged);
         }
         var (json, format) = (view.Machine.Json, FormatFor(view, stored));
-        var value = line.Format is null ? ReadWhole(json, format) : ReadExported(view, format);
+        var value = Read(view, format);
         var present = view.Get(_key);
         var isEqual = present is { Problem: null }
             && JsonElement.DeepEquals(present.Value, RowJson.Parse(json.Stored.WriteWithNulls(value, format.Type)));
@@ -98,11 +99,25 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         _ => $"{_key} has changed since it was read, or another version of the application has shown it.",
     };
 
-    private object ReadWhole(StateJson json, RowFormat format)
+    private object Read(StateView view, RowFormat format)
     {
-        var upgraded = format.Upgrade(json.Stored.Parse(Given)!, line.Format ?? format.Version);
-        return GivenValue.Read(StoredJson.BytesOf(upgraded), format.Type, json);
+        var json = view.Machine.Json;
+        try
+        {
+            return line.Format is null ? ReadWhole(json, format) : ReadExported(view, format);
+        }
+        catch (StateFormatException e) when (e.InnerException is JsonException cause
+            && ValueAdvice.For(cause, Upgraded(json, format), json.ContractOf(format.Type)) is { } advice)
+        {
+            throw new StateFormatException(advice, e);
+        }
     }
+
+    private JsonNode Upgraded(StateJson json, RowFormat format) =>
+        format.Upgrade(json.Stored.Parse(Given)!, line.Format ?? format.Version);
+
+    private object ReadWhole(StateJson json, RowFormat format) =>
+        GivenValue.Read(StoredJson.BytesOf(Upgraded(json, format)), format.Type, json);
 
     /// <summary>Reads the line like a stored row, which can be older than some properties of its type.</summary>
     private object ReadExported(StateView view, RowFormat format)
@@ -122,9 +137,8 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
     /// <summary>A line does not say whether its writer has stored or calculated a value.</summary>
     private void RefuseShadowedValues(StateJson json, RowFormat format)
     {
-        var upgraded = format.Upgrade(json.Stored.Parse(Given)!, line.Format!.Value);
         var objects = CalculatingObject.StoredIn(
-            _key, JsonPlace.AllOf(upgraded, json.ContractOf(format.Type)),
+            _key, JsonPlace.AllOf(Upgraded(json, format), json.ContractOf(format.Type)),
             static (place, property) => place.StoredNameOf(property) is not null);
         if (objects.FirstOrDefault(static each => each.ShadowedName is not null) is { } found)
         {
