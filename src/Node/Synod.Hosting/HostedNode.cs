@@ -91,6 +91,8 @@ public sealed class HostedNode
     /// <summary>What would hurt later, as <c>synod check</c> lists it.</summary>
     internal IReadOnlyList<Finding> Findings => _life.Checkup.Findings;
 
+    internal NodeCheckup Checkup => _life.Checkup;
+
     internal bool AreKeysStalled => _life.Stores.Stalls.PartOf(StoreName.Keys) != StalledPart.None;
 
     /// <inheritdoc cref="NodeHealth.Content"/>

@@ -175,7 +175,8 @@ internal sealed class StatusTable(
         {
             yield return $"The settings of {string.Join(", ", founders.Select(static row => row.Name))} could found a "
                 + "second cluster after the loss of a disk. Restart each with --initial-cluster-state existing. "
-                + "In an application, remove Init, and set Join.";
+                + "In an application, remove Init. With AddSynodMember outside Development that is enough; "
+                + "otherwise also set Join.";
         }
         foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {

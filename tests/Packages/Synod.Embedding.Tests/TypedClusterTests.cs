@@ -122,11 +122,34 @@ public sealed class TypedClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_check_of_another_member_names_an_instance_that_cannot_read_the_rows()
+    {
+        var url = $"http://127.0.0.1:{TestPorts.Take()}";
+        await StartAsync<OldTheatre>(options => options.ClientUrl = options.Name == "n1" ? url : null);
+        await At<OldTheatre>(0).ExecuteAsync(new Sell("private-key", "ann"));
+        await DeployAsync<CarelessTheatre>(1);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        await Waiting.UntilAsync(async () => (await CheckAsync()).Contains("state_unusable"));
+        Assert.Matches("n2[^}]*it cannot read a stored row of tickets", await CheckAsync());
+        Assert.DoesNotContain("private-key", await CheckAsync());
+        await Waiting.UntilAsync(() => Task.FromResult(Nodes[1].Host!.State.Phase == NodePhase.Ready));
+
+        await At<OldTheatre>(0).RunAsync(s => s.Tickets.Remove("private-key"));
+        await Waiting.UntilAsync(async () => !(await CheckAsync()).Contains("state_unusable"));
+
+        Task<string> CheckAsync() => http.GetStringAsync(new Uri($"{url}/check"));
+    }
+
+    [Fact]
     public async Task A_row_with_a_new_member_of_an_enum_leaves_the_old_instances_in_service()
     {
         await StartAsync<StagedBooks<Stage>>();
         await UntilHealthAsync(0, HealthStatus.Healthy);
         await DeployAsync<StagedBooks<MoreStages>>(1);
+        await At<StagedBooks<MoreStages>>(1).RunAsync(s => s.Bills["a"] = new(MoreStages.Open));
+        await UntilHealthAsync(1, HealthStatus.Healthy);
+        await UntilHealthAsync(0, HealthStatus.Healthy);
         await At<StagedBooks<MoreStages>>(1).RunAsync(
             s => (s.Bills["a"], s.Bills["b"]) = (new(MoreStages.Open), new(MoreStages.Disputed)));
 

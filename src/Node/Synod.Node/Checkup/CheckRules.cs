@@ -24,7 +24,8 @@ internal static class CheckRules
         var reported = cluster.Members.Where(static member => member.Facts is not null).ToList();
         IEnumerable<Finding> all =
         [
-            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfSize(cluster), .. Warnings(cluster.Members),
+            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfStates(reported), .. OfSize(cluster),
+            .. Warnings(cluster.Members),
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
@@ -77,6 +78,15 @@ internal static class CheckRules
             "alarm", "", $"the alarm {kind} is raised, so writes are refused",
             "Remove the cause that the log names, and run etcdctl alarm disarm if the alarm stays.");
 
+    /// <summary>Such a member still stores and votes, so it is ready and weakens no store.</summary>
+    private static IEnumerable<Finding> OfStates(List<CheckedMember> reported) =>
+        from member in reported
+        let problem = member.Facts!.StateProblem
+        where problem.Length > 0
+        select new Finding(
+            "state_unusable", member.Name, problem.TrimEnd('.'),
+            "Its log has the whole reason. Roll the application back, add the missing upgrade, or correct the rows.");
+
     /// <summary>Otherwise the removal of a dead member would end all findings, although nothing replaces it.</summary>
     private static IEnumerable<Finding> OfSize(ClusterFacts cluster)
     {
@@ -127,8 +137,8 @@ internal static class CheckRules
         {
             yield return new(
                 "founding", member, "its flags could found a second cluster after the loss of its disk",
-                "Set --initial-cluster-state existing, and restart the member. In an application, remove Init, and "
-                + "set Join.");
+                "Set --initial-cluster-state existing, and restart the member. In an application, remove Init. "
+                + "With AddSynodMember outside Development that is enough; otherwise also set Join.");
         }
         if (facts.PlainUrls.Count > 0)
         {

@@ -26,6 +26,9 @@ internal sealed record MemberFacts
     /// <summary>Why its TLS files would be refused, now or after its next start; otherwise empty.</summary>
     public string CertificateProblem { get; init; } = "";
 
+    /// <summary>Why its version of the application cannot use a typed state; otherwise empty.</summary>
+    public string StateProblem { get; init; } = "";
+
     public IReadOnlyList<LimitUse> Limits { get; init; } = [];
 
     /// <inheritdoc cref="Strength.UnheardVoters"/>

@@ -20,6 +20,9 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
     /// <summary>Returns the facts of the host: addresses, certificates and limits. It must not block.</summary>
     public Func<MemberFacts> HostFacts { get; set; } = static () => new MemberFacts();
 
+    /// <summary>Returns the <see cref="MemberFacts.StateProblem"/>, or null. It must not block.</summary>
+    public Func<string?> StateProblem { get; set; } = static () => null;
+
     public IReadOnlyList<Finding> Findings => CheckRules.Findings(
         new ClusterFacts(context.Machine.Time.GetUtcNow(), Members(OwnFacts()))
         {
@@ -39,6 +42,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
     public MemberFacts OwnFacts() => HostFacts() with
     {
         CouldFoundCluster = health.CanFoundAgain,
+        StateProblem = StateProblem() ?? "",
         WriteTime = stalls.WriteTime,
         DamagedFiles = context.Journals.DamageFound,
         Unheard = health.Unheard.Lasting,

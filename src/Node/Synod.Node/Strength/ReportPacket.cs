@@ -77,6 +77,7 @@ internal sealed record ReportPacket(
         Write(writer, facts.CertificateEnd - DateTimeOffset.UnixEpoch);
         Write(writer, facts.CertificateName);
         Write(writer, facts.CertificateProblem);
+        Write(writer, facts.StateProblem);
         writer.U8((byte)Math.Min(facts.PlainUrls.Count, ListedMax));
         foreach (var url in facts.PlainUrls.Take(ListedMax))
         {
@@ -107,6 +108,7 @@ internal sealed record ReportPacket(
             CertificateEnd = DateTimeOffset.UnixEpoch + Time(ref r),
             CertificateName = r.Text(),
             CertificateProblem = r.Text(),
+            StateProblem = r.Text(),
         };
         List<string> urls = [];
         for (var left = r.U8(); left > 0; left--)

@@ -5,12 +5,13 @@ using Synod.Contracts.Typed;
 namespace Synod.Typed;
 
 /// <summary>A row that this version cannot read.</summary>
+/// <param name="Table">The name of its table or cell.</param>
 /// <param name="Reason">It names table, key and property.</param>
 /// <param name="IsFatal">
 /// Whether the row was there before this version, whose deployment must then stop. A later row must not take the
 /// running instances out of service, because they would all fail at once.
 /// </param>
-internal sealed record UnreadableRow(string Reason, bool IsFatal);
+internal sealed record UnreadableRow(string Table, string Reason, bool IsFatal);
 
 /// <summary>
 /// Finds a row that this version cannot read: among all rows at the start, and then among the written ones. It reads
@@ -77,14 +78,15 @@ internal sealed class RowCheck
             var (key, form) = (new RowKey(format.Table, name), (format.Name, FormOf(row, enums)));
             if (id is not null && id.IdOf(name) is null)
             {
-                yield return new(key, row, rows.Of(RowKey.Shapes), new(id.Refusal(key).Message, !_hasServed));
+                yield return new(
+                    key, row, rows.Of(RowKey.Shapes), new(format.Name, id.Refusal(key).Message, !_hasServed));
             }
             else if ((readsAll || !_readable.Contains(form)) && ProblemOf(codec, key, row, format) is { } problem)
             {
                 // The own shape also belongs to versions that differ only in code. Only another shape is a later one.
                 var isLater = row.Upgrades == format.Version && TableShape.StampedIn(rows, format.Name)
                     .Any(other => other.Stamp > ownSince && other.Stamp <= row.Stamp);
-                yield return new(key, row, rows.Of(RowKey.Shapes), new(problem, !_hasServed && !isLater));
+                yield return new(key, row, rows.Of(RowKey.Shapes), new(format.Name, problem, !_hasServed && !isLater));
             }
             else if (_readable.Count < FormsMax)
             {

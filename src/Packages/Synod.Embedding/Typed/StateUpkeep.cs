@@ -35,7 +35,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private (RowTree, RowTree, string, long) _registered;
     private long _membersKnownAt;
     private volatile WriterRules _rules = new();
-    private volatile string? _problem;
+    private volatile Obstacle? _problem;
     private volatile string? _warning;
     private string? _warningKind;
 
@@ -48,7 +48,10 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     public WriterRules Rules => _rules;
 
     /// <summary>Why this version cannot use the rows; null if it can.</summary>
-    public string? Problem => _problem;
+    public string? Problem => _problem?.Reason;
+
+    /// <summary>The problem without keys and values, for users who may not read the rows.</summary>
+    public string? ProblemSummary => _problem?.Summary;
 
     /// <summary>What will cause errors soon, or does so for a part of the requests.</summary>
     public string? Warning => _warning;
@@ -110,7 +113,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
 #pragma warning restore CA1031
             {
                 _started.TrySetResult();
-                Report($"its upkeep has failed: {e.Message}", null);
+                Report(new("its upkeep has failed", $"its upkeep has failed: {e.Message}"), null);
             }
             pause = pause < PauseMax ? pause : PauseMax;
             state.Watches.Wake(); // A snapshot or a fault wakes no subscriber.
@@ -139,7 +142,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             // A later row can break the index of all running instances at once. The warnings report that.
             if (!Checked.IsCompleted || Problem is not null || !index.ExistsIn(replica.Rows))
             {
-                problem = failure ?? problem;
+                problem = failure is null ? problem : new($"it cannot build {index.Title}", failure);
             }
         }
         replica = state.Requests.Replica ?? replica;
@@ -154,12 +157,14 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         }
         _started.TrySetResult();
         var unreadable = _rows.Run(replica, _stopping.Token);
-        problem = unreadable is { IsFatal: true } ? unreadable.Reason : problem;
+        problem = unreadable is { IsFatal: true }
+            ? new($"it cannot read a stored row of {unreadable.Table}", unreadable.Reason)
+            : problem;
         Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules, unreadable) : null);
         await ExpireAsync(replica.Schema).ConfigureAwait(false);
     }
 
-    private async Task<string?> RegisterAsync(Rows rows)
+    private async Task<Obstacle?> RegisterAsync(Rows rows)
     {
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
         var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
@@ -168,7 +173,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             ? null
             : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
         _registered = problem is null ? inputs : default;
-        return problem;
+        return problem is null ? null : new("it cannot register its version", problem);
     }
 
     /// <summary>It fails only for reasons that the problem or the warning of the state already has.</summary>
@@ -206,11 +211,11 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         }
     }
 
-    private void Report(string? problem, (string Kind, string Text)? warning)
+    private void Report(Obstacle? problem, (string Kind, string Text)? warning)
     {
         if (problem is not null && problem != _problem)
         {
-            state.Log.StateHasProblem(state.Requests.Name, problem);
+            state.Log.StateHasProblem(state.Requests.Name, problem.Reason);
         }
         if (warning is var (kind, text) && kind != _warningKind)
         {
@@ -219,4 +224,6 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         (_problem, _warning, _warningKind) = (problem, warning?.Text, warning?.Kind);
         _checked.TrySetResult();
     }
+
+    private sealed record Obstacle(string Summary, string Reason);
 }

@@ -32,6 +32,7 @@ internal sealed class TypedStates(SynodNode node, ILogger log) : IAsyncDisposabl
             hosted =>
             {
                 Measure(hosted.Http.MeterScope);
+                hosted.Checkup.StateProblem = () => ReportedProblems().FirstOrDefault();
                 return host.HttpApis.Single()(hosted);
             },
         ],
@@ -65,6 +66,12 @@ internal sealed class TypedStates(SynodNode node, ILogger log) : IAsyncDisposabl
 
     private static Measurement<long> Of(TypedState state, string table, long value) =>
         new(value, new("state", state.Requests.Name), new("table", table));
+
+    private IEnumerable<string> ReportedProblems() =>
+        from state in Typed
+        let problem = state.Upkeep.ProblemSummary
+        where problem is not null
+        select $"its application cannot use the state machine {state.Requests.Name}: {problem}";
 
     private GroupOptions AddTo(GroupOptions group)
     {

@@ -20,6 +20,7 @@ public sealed class ReportPacketTests
             Unheard = [new(3)],
             CertificateName = "CN=a",
             CertificateProblem = "b",
+            StateProblem = "c",
             Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],
         },
         new ClockReading(TimeSpan.FromDays(20_000), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(6), default));
