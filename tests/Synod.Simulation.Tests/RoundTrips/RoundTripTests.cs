@@ -5,7 +5,7 @@ namespace Synod.Simulation.Tests.RoundTrips;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>Fixes the table of docs/networks.md. A count is the simulated time of a request in round trips.</summary>
+/// <summary>Fixes docs/reference/round-trips.md. A count is the simulated time of a request in round trips.</summary>
 public sealed class RoundTripTests
 {
     private const string Enable = "<V><Status>Enabled</Status></V>";
