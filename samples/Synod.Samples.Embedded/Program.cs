@@ -1,17 +1,32 @@
-// page: embedding
+// page: first-application
 using Synod.Client;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSynodMember(); // The settings are in the section "Synod" of the configuration.
+builder.Services.AddLeaderElected<Cleanup>("cleanup");
 var app = builder.Build();
 
-app.MapPut("/greeting/{text}", async (string text, IKeys keys, CancellationToken ct) =>
-    (await keys.PutAsync("greeting", text, ct)).EnsureDone().Revision);
-app.MapGet("/greeting", async (IKeys keys, CancellationToken ct) => $"{(await keys.GetAsync("greeting", ct))?.Value}");
-app.MapPost("/orders/{id}/ship", async (string id, ILocks locks, CancellationToken ct) =>
+app.MapPost("/orders/{id}/ship", async (int id, ILocks locks, IKeys keys, CancellationToken ct) =>
 {
     await using var held = await locks.AcquireAsync($"locks/orders/{id}", ct);
-    return $"Only this instance ships order {id} now. Its fencing token is {held.FencingToken}.";
+    await Task.Delay(TimeSpan.FromSeconds(2), held.Lost); // Your work. It stops if the lock is lost.
+    var write = new KeyTransaction().IfHeld(held).Put($"orders/{id}", "shipped");
+    (await keys.CommitAsync(write, ct)).EnsureDone();
+    return $"Shipped with fencing token {held.FencingToken}.\n";
 });
+app.MapGet("/orders/{id}", async (int id, IKeys keys) => $"{(await keys.GetAsync($"orders/{id}"))?.Value}\n");
 app.Run();
+
+// Only the elected instance runs this. If it dies, another one takes over.
+internal sealed class Cleanup : ILeaderElected
+{
+    public async Task RunAsync(ILeadership leadership, CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            Console.WriteLine($"Cleaning up with fencing token {leadership.FencingToken}.");
+            await Task.Delay(TimeSpan.FromSeconds(5), stoppingToken);
+        }
+    }
+}
 // end of page

@@ -1,4 +1,4 @@
-// page: zodb
+// page: object-database
 using Synod;
 using Synod.Objects.Client;
 

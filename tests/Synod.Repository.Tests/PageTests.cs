@@ -7,9 +7,6 @@ public sealed partial class PageTests
 {
     private const string Readme = "README.md";
 
-    /// <summary>The readme has the example of this page.</summary>
-    private const string ReadmeExample = "embedding";
-
     /// <summary>
     /// The parts of tests and samples between <c>// page: NAME</c> and <c>// end of page</c>. A test runs every sample.
     /// </summary>
@@ -22,17 +19,26 @@ public sealed partial class PageTests
     public static TheoryData<string> PagesWithExamples =>
         [Readme, .. Repository.Files("docs", ".md").Where(page => CodeBlock().IsMatch(Repository.Read(page)))];
 
+    /// <summary>
+    /// A block gets the example with the name of its page, unless a comment <c>example: NAME</c> stands above it.
+    /// </summary>
     [Theory]
     [MemberData(nameof(PagesWithExamples))]
     public void An_example_is_the_code_that_a_test_runs(string path)
     {
-        var name = path == Readme ? ReadmeExample : Path.GetFileNameWithoutExtension(path);
-        Assert.True(
-            Examples.ContainsKey(
-                name), $"{path} has C# code, but no test has a part that begins with \"// page: {name}\".");
         var page = Repository.Read(path).ReplaceLineEndings("\n");
-        Assert.True(CodeBlock().Count(page) == 1, $"{path} has several C# blocks; all would get the same example.");
-        Approval.Check(path, CodeBlock().Replace(page, _ => $"```csharp\n{Examples[name]}```"));
+        HashSet<string> used = [];
+        Approval.Check(path, CodeBlock().Replace(page, block =>
+        {
+            var name = block.Groups["name"] is { Success: true } given
+                ? given.Value
+                : Path.GetFileNameWithoutExtension(path);
+            Assert.True(
+                Examples.ContainsKey(name),
+                $"{path} has C# code, but no test has a part that begins with \"// page: {name}\".");
+            Assert.True(used.Add(name), $"{path} shows {name} twice. Put <!-- example: NAME --> above each C# block.");
+            return $"{block.Groups["comment"].Value}```csharp\n{Examples[name]}```";
+        }));
     }
 
     [Fact]
@@ -73,7 +79,7 @@ public sealed partial class PageTests
     [GeneratedRegex(@"// page: ([a-z-]+)\n(.*?)// end of page", RegexOptions.Singleline)]
     private static partial Regex Example();
 
-    [GeneratedRegex(@"```csharp\n.*?```", RegexOptions.Singleline)]
+    [GeneratedRegex(@"(?<comment><!-- example: (?<name>[a-z-]+) -->\n+)?```csharp\n.*?```", RegexOptions.Singleline)]
     private static partial Regex CodeBlock();
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]

@@ -62,10 +62,10 @@ public sealed class WebSampleTests
         Assert.Equal(0, shop.ExitCode);
     }
 
-    /// <summary>The example of the readme and of docs/embedding.md.</summary>
+    /// <summary>The example of the readme and of docs/first-application.md.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Three_instances_of_the_example_share_keys_and_locks()
+    public async Task Three_instances_of_the_example_share_keys_locks_and_a_job()
     {
         var port = NodeSampleTests.FreePorts();
         var directory = Directory.CreateTempSubdirectory("synod-embedded-");
@@ -76,21 +76,24 @@ public sealed class WebSampleTests
                 $"--Synod:DataDirectory={Path.Combine(directory.FullName, $"n{instance}")}",
                 .. Enumerable.Range(1, 3).Select(
                     member => $"--Synod:Members:n{member}=http://127.0.0.1:{port + 10 + member}"),
-            ]))!).ToList();
+            ])
+        { RedirectStandardOutput = true })!).ToList();
+        var elections = instances.Select(ElectionOf).ToList();
         using var http = new HttpClient { Timeout = Patience };
         try
         {
-            await UntilAsync(async () => (await http.PutAsync(
-                new Uri($"http://127.0.0.1:{port + 1}/greeting/hello"), null)).IsSuccessStatusCode);
+            await UntilAsync(async () => (await http.PostAsync(
+                new Uri($"http://127.0.0.1:{port + 1}/orders/42/ship"), null)).IsSuccessStatusCode);
             foreach (var reader in new[] { 2, 3 })
             {
                 await UntilAsync(async () =>
-                    await http.GetStringAsync(new Uri($"http://127.0.0.1:{port + reader}/greeting")) == "hello");
+                    await http.GetStringAsync(new Uri($"http://127.0.0.1:{port + reader}/orders/42")) == "shipped\n");
             }
-            var shipped = await http.PostAsync(new Uri($"http://127.0.0.1:{port + 2}/orders/42/ship"), null);
-            Assert.StartsWith(
-                "Only this instance ships order 42", await shipped.Content.ReadAsStringAsync(),
-                StringComparison.Ordinal);
+
+            var first = await Task.WhenAny(elections).WaitAsync(Patience);
+            instances[elections.IndexOf(first)].Kill();
+            var second = await Task.WhenAny(elections.Except([first])).WaitAsync(Patience);
+            Assert.NotEqual(await first, await second);
         }
         finally
         {
@@ -102,6 +105,21 @@ public sealed class WebSampleTests
             }
             directory.Delete(recursive: true);
         }
+    }
+
+    /// <summary>The first line of the elected job on this instance, which has its fencing token.</summary>
+    private static Task<string> ElectionOf(Process instance)
+    {
+        var elected = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        instance.OutputDataReceived += (_, line) =>
+        {
+            if (line.Data?.Contains("Cleaning up", StringComparison.Ordinal) == true)
+            {
+                elected.TrySetResult(line.Data);
+            }
+        };
+        instance.BeginOutputReadLine();
+        return elected.Task;
     }
 
     private static async Task<int> ReportAsync(HttpClient http, Uri url) => int.Parse(
