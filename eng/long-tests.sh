@@ -21,6 +21,7 @@ long_parts=(
   'kubernetes   The Helm chart, and the control plane of Kubernetes on three members'
   'windows      The build for Windows, under Wine'
   'platforms    The builds for musl and arm64, the Debian package, and the workflows'
+  'site         The site of the manual, with its links and its table of contents'
 )
 
 list_long_parts() {
@@ -195,4 +196,8 @@ long_windows() {
 
 long_platforms() {
   check_platforms musl arm64 downloads workflows
+}
+
+long_site() {
+  run_job check site eng/site.sh
 }

@@ -1,0 +1,160 @@
+# The table of contents of the site. It lists every page below docs. An entry without a name shows the page's title.
+- name: Start
+  items:
+  - name: What Synod is
+    href: ../README.md
+  - href: start.md
+  - href: first-application.md
+  - href: ../samples/README.md
+- name: Concepts
+  items:
+  - href: stores.md
+  - href: guarantees.md
+  - href: locks.md
+  - href: glossary.md
+- name: .NET
+  items:
+  - href: embedding.md
+  - href: discovery.md
+  - href: csharp-recipes.md
+  - href: state-machine.md
+  - href: tables.md
+  - href: state-versions.md
+  - href: state-operations.md
+  - href: object-database.md
+  - href: orleans.md
+  - href: aspire-and-tests.md
+  - href: paxos-library.md
+- name: Operate
+  items:
+  - href: operations.md
+  - href: platforms.md
+  - href: configuration.md
+  - href: checklist.md
+  - href: replace-etcd.md
+  - href: kubernetes.md
+  - href: control-plane.md
+  - href: members.md
+  - href: backup.md
+  - href: upgrade.md
+  - href: security.md
+  - href: monitoring.md
+  - href: console.md
+  - href: limits.md
+  - href: capacity.md
+  - href: networks.md
+  - href: troubleshooting.md
+- name: Protocols
+  items:
+  - href: etcd.md
+  - href: zookeeper.md
+  - href: redis.md
+  - href: s3.md
+  - href: zodb.md
+  - href: zeromq.md
+  - href: recipes.md
+- name: Reference
+  items:
+  - href: reference/commands.md
+  - href: reference/settings.md
+  - href: reference/embedded-options.md
+  - href: reference/metrics.md
+  - href: reference/redis-commands.md
+  - href: reference/limits.md
+  - href: reference/log-messages.md
+  - href: reference/differences.md
+  - href: reference/health.md
+  - href: reference/access.md
+  - href: reference/audit.md
+  - href: reference/console-api.md
+  - href: reference/backups.md
+  - href: reference/data-directory.md
+  - href: reference/data-formats.md
+  - href: reference/round-trips.md
+  - href: reference/lock-keys.md
+  - href: reference/discovery.md
+  - href: reference/typed-state.md
+  - href: reference/rows.md
+  - href: reference/state-machine-interface.md
+  - href: reference/paxos-codec.md
+- name: Internals
+  items:
+  - href: architecture.md
+  - href: threads.md
+  - name: Algorithms
+    items:
+    - href: algorithms/basic-paxos.md
+    - href: algorithms/multi-paxos.md
+    - href: algorithms/practical.md
+    - href: algorithms/leadership.md
+    - href: algorithms/flexible-quorums.md
+    - href: algorithms/founding.md
+    - href: algorithms/membership.md
+    - href: algorithms/caspaxos.md
+    - href: algorithms/horizons.md
+    - href: algorithms/register-transactions.md
+    - href: algorithms/placement.md
+    - href: algorithms/two-phase-commit.md
+    - href: algorithms/three-phase-commit.md
+    - href: algorithms/paxos-commit.md
+  - href: testing.md
+  - href: growth.md
+  - href: performance.md
+  - name: Decisions
+    href: decisions/README.md
+    items:
+    - href: decisions/0005-two-snapshots-verified-before-use.md
+    - href: decisions/0006-full-disks-and-alarms.md
+    - href: decisions/0008-leases-live-in-the-leaders-memory.md
+    - href: decisions/0009-one-engine-and-groups.md
+    - href: decisions/0010-registers-beside-the-log.md
+    - href: decisions/0011-zeromq-between-members.md
+    - href: decisions/0012-registers-ask-old-and-new-members.md
+    - href: decisions/0013-packages-for-applications.md
+    - href: decisions/0015-objects-of-csharp-as-pickles.md
+    - href: decisions/0016-a-decree-ends-its-configuration.md
+    - href: decisions/0017-rights-are-checked-in-the-log.md
+    - href: decisions/0018-console-and-explorer-in-the-executable.md
+    - href: decisions/0019-objects-in-registers-and-chunks.md
+    - href: decisions/0022-a-vote-waits-for-the-disk.md
+    - href: decisions/0023-short-calls-bypass-kestrel.md
+    - href: decisions/0025-decrees-and-stores-use-different-heaps.md
+    - href: decisions/0027-the-journal-bypasses-the-page-cache.md
+    - href: decisions/0029-the-server-is-a-native-executable.md
+    - href: decisions/0034-clients-that-do-not-read.md
+    - href: decisions/0038-a-reported-time-to-live-is-a-promise.md
+    - href: decisions/0039-members-report-their-stores.md
+    - href: decisions/0040-one-backup-for-all-stores.md
+    - href: decisions/0041-peers-remember-progress.md
+    - href: decisions/0042-instances-manage-their-cluster.md
+    - href: decisions/0045-registers-compare-digests.md
+    - href: decisions/0046-typed-commands-replicate-their-changes.md
+    - href: decisions/0048-the-api-reports-etcd-3-6.md
+    - href: decisions/0049-long-values-move-to-files.md
+    - href: decisions/0050-members-relay-numbered-messages.md
+    - href: decisions/0051-every-node-answers-as-sentinel-and-cluster.md
+    - href: decisions/0053-transactions-commit-at-their-lowest-key.md
+    - href: decisions/0054-the-tree-orders-its-own-requests.md
+    - href: decisions/0056-enabling-versioning-fences-writes.md
+    - href: decisions/0058-placement-on-three-of-many-nodes.md
+    - href: decisions/0062-the-simulator-runs-the-life-of-a-node.md
+    - href: decisions/0065-a-majority-removes-deleted-registers.md
+    - href: decisions/0069-the-link-paces-the-sender.md
+    - href: decisions/0071-requests-overlap-their-round-trips.md
+    - href: decisions/0073-versions-of-an-application-know-each-other.md
+    - href: decisions/0074-scripts-run-in-an-own-interpreter.md
+    - href: decisions/0075-one-table-and-one-budget-for-redis-commands.md
+    - href: decisions/0076-work-is-counted-before-the-proposal.md
+    - href: decisions/0087-founding-is-an-act.md
+    - href: decisions/0088-an-epoch-comes-from-the-clock.md
+    - href: decisions/0090-a-stalled-leader-steps-aside.md
+    - href: decisions/0092-new-certificates-are-checked-first.md
+    - href: decisions/0095-one-release-at-a-time.md
+    - href: decisions/0100-long-registers-change-by-patches.md
+    - href: decisions/0110-the-application-edits-its-rows.md
+    - href: decisions/0113-grains-repeat-conditional-writes.md
+    - href: decisions/0114-the-template-starts-its-cluster-in-c-sharp.md
+    - name: Template for a decision
+      href: decisions/0000-template.md
+  - href: ../CONTRIBUTING.md
+  - href: ../CHANGELOG.md
