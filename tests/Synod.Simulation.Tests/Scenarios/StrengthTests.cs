@@ -182,19 +182,25 @@ public sealed class StrengthTests
             async Task ReplaceAsync()
             {
                 await tools.ReadyAsync(await tools.AddAsync());
+                // The others rightly count the new copies only when its next report has arrived.
+                await world.Routines.DelayAsync(1000);
                 await tools.RemoveAsync(old);
                 await tools.AwaitRemovalAsync();
             }
         });
 
-    [Fact]
-    public void Registers_that_delay_the_next_change_of_voters_are_named() =>
-        Run(1, [StoreName.Registers], static async (_, tools) =>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Registers_that_delay_the_next_change_of_voters_are_named(ulong seed) =>
+        Run(seed, [StoreName.Registers], static async (_, tools) =>
         {
             var health = tools.Members[0].Process!.Life.Health;
-            foreach (var disk in tools.Members[1..].Select(static member => member.Disk))
+            foreach (var member in tools.Members[1..])
             {
-                (disk.IsSuspect, disk[StoreName.Registers].WriteFaultOf) = (true, static _ => DiskFault.WriteFails);
+                member.IsUnattended = true; // Otherwise their restarts would also stop the keys.
+                member.Disk.IsSuspect = true;
+                member.Disk[StoreName.Registers].WriteFaultOf = static _ => DiskFault.WriteFails;
             }
             await tools.AddAsync();
             await tools.UntilAsync(

@@ -43,6 +43,9 @@ internal sealed class NodeMachine
     /// <summary>Whether the operator wants the node to run.</summary>
     public bool IsOn { get; private set; }
 
+    /// <summary>Whether the node keeps running after one of its stores has stopped.</summary>
+    public bool IsUnattended { get; set; }
+
     /// <summary>Whether clients cannot reach the machine.</summary>
     public bool IsHidden { get; set; }
 

@@ -132,7 +132,7 @@ internal sealed class NodeProcess : ILoggerFactory
             case nameof(NodeLog.PumpFaulted) or nameof(RegisterLog.RegistersStopped) when !IsInjected(text()):
                 World.Verdicts.Add("soundness", $"{Machine}: {text()}");
                 break;
-            case nameof(NodeLog.GroupStopped) or nameof(RegisterLog.RegistersStopped):
+            case nameof(NodeLog.GroupStopped) or nameof(RegisterLog.RegistersStopped) when !Machine.IsUnattended:
                 ExitSoon(text());
                 break;
             case nameof(NodeLog.DamageFound):
