@@ -158,7 +158,9 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
     /// <summary>At worst, a write loses its round with the configuration, and then needs both phases.</summary>
     [Theory]
     [InlineData(43)]
+    [InlineData(70)]
     [InlineData(100)]
+    [InlineData(130)]
     public void A_refill_delays_a_busy_register_by_two_round_trips(int pause) => Run("registers", async cluster =>
     {
         for (var left = 60; left > 0; left--)

@@ -18,6 +18,9 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
 {
     private const int PageKeys = 1024;
 
+    /// <summary>Enough for a client that the change has interrupted to complete both phases.</summary>
+    private const int HeadStartRoundTrips = 2;
+
     private ulong _lastTicket = context.DrawTicket();
 
     /// <summary>All registers before this key are written.</summary>
@@ -55,7 +58,16 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     public void Resume()
     {
         Check.That(context.IsChanging && survey.HasQuorum);
-        BeginPage(isRepeated: false);
+        var headStart = context.NearestRoundTrip() * HeadStartRoundTrips;
+        if (headStart > TimeSpan.Zero)
+        {
+            // A page prepares its registers at once. On a long link, it would outbid the clients of the busy ones.
+            _stage = new Yielding { MayPostpone = true, Due = context.Now + headStart };
+        }
+        else
+        {
+            BeginPage(isRepeated: false);
+        }
     }
 
     public void Pause() => _stage = null;
@@ -77,6 +89,10 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     /// <param name="persistedUpTo">The last durable record.</param>
     public bool TryComplete(ulong persistedUpTo)
     {
+        if (_stage is Yielding && IsDue(_stage))
+        {
+            BeginPage(isRepeated: false);
+        }
         if (_stage is Moving moving)
         {
             Continue(moving, persistedUpTo);
@@ -248,6 +264,8 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
         /// <summary>Whether busy registers are left out.</summary>
         public required bool MayPostpone { get; init; }
     }
+
+    private sealed class Yielding : PageStage;
 
     private sealed class Moving : PageStage
     {
