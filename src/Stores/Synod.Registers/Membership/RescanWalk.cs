@@ -18,9 +18,6 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
 {
     private const int PageKeys = 1024;
 
-    /// <summary>Enough for a client that the change has interrupted to complete both phases.</summary>
-    private const int HeadStartRoundTrips = 2;
-
     private ulong _lastTicket = context.DrawTicket();
 
     /// <summary>All registers before this key are written.</summary>
@@ -58,16 +55,7 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     public void Resume()
     {
         Check.That(context.IsChanging && survey.HasQuorum);
-        var headStart = context.NearestRoundTrip() * HeadStartRoundTrips;
-        if (headStart > TimeSpan.Zero)
-        {
-            // A page prepares its registers at once. On a long link, it would outbid the clients of the busy ones.
-            _stage = new Yielding { MayPostpone = true, Due = context.Now + headStart };
-        }
-        else
-        {
-            BeginPage(isRepeated: false);
-        }
+        BeginPage(isRepeated: false);
     }
 
     public void Pause() => _stage = null;
@@ -89,10 +77,6 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     /// <param name="persistedUpTo">The last durable record.</param>
     public bool TryComplete(ulong persistedUpTo)
     {
-        if (_stage is Yielding && IsDue(_stage))
-        {
-            BeginPage(isRepeated: false);
-        }
         if (_stage is Moving moving)
         {
             Continue(moving, persistedUpTo);
@@ -117,20 +101,21 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
 
     /// <summary>
     /// On a long link, a round that meets the write of a client delays it by several round trips. So the first pass
-    /// over a page leaves out busy registers. A later one does not, because they could stay busy forever.
+    /// over a page leaves out busy registers. A later one does not, because they could stay busy forever. Only a
+    /// listing can tell which are busy, because a move prepares all its registers at once.
     /// </summary>
     private void BeginPage(bool isRepeated)
     {
         _hasFailed = false;
         var mayPostpone = !isRepeated && context.NearestRoundTrip() > TimeSpan.Zero;
-        if (isRepeated || !context.Peers.AreUpgraded || !context.WasVoter(context.Self))
+        if (isRepeated || mayPostpone || !context.Peers.AreUpgraded || !context.WasVoter(context.Self))
         {
             BeginListing(mayPostpone);
             return;
         }
         _stage = new Moving
         {
-            MayPostpone = mayPostpone,
+            MayPostpone = false,
             Move = new PageMove(context, _from, survey.HighestOldRound),
             BegunAt = context.Now,
             Due = context.Now,
@@ -149,7 +134,7 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
         Rewritten += move.Registers.Count(static register => register.IsChosen);
         if (!move.HasEnded || move.HasMissedKeys)
         {
-            BeginListing(moving.MayPostpone);
+            BeginListing(mayPostpone: false);
             return;
         }
         var unwritten = new Queue<ScanEntry>(move.Registers
@@ -159,7 +144,7 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
         Rewritten += unwritten.Count;
         _stage = new Writing
         {
-            MayPostpone = moving.MayPostpone,
+            MayPostpone = false,
             Unwritten = unwritten,
             Following =
                 move.Page.IsLast ? default(ReadOnlyMemory<byte>?) : ScanRequest.Following(move.Page.Entries[^1].Key),
@@ -264,8 +249,6 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
         /// <summary>Whether busy registers are left out.</summary>
         public required bool MayPostpone { get; init; }
     }
-
-    private sealed class Yielding : PageStage;
 
     private sealed class Moving : PageStage
     {
