@@ -77,7 +77,7 @@ TMessage Save<TRecord, TMessage>(MemberState state, AfterWrite<TRecord, TMessage
     where TRecord : struct, IRecord<TRecord>
     where TMessage : struct
 {
-    store.Save(PaxosCodec.Encode(state), wait: () => Thread.Sleep(1));
+    store.Save(PaxosCodec.Encode(state), wait: () => Thread.Sleep(1)); // Save polls until the disk has synced.
     durable = state;
     Check.That(step.TryRelease(step.Record, out var message));
     return message;

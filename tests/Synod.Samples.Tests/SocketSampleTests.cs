@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Synod.Samples.Tests;
 
-/// <summary>Three processes of basic Paxos, which are killed and come back with other wishes.</summary>
+/// <summary>Three processes of basic Paxos are killed, and propose other values after their restart.</summary>
 public sealed class SocketSampleTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -101,7 +101,7 @@ internal sealed class DeclaredIndex
         {
             return true; // Only a request that reads this row gets the exception.
         }
-        // A conversion would keep the unknown property, so it would be repeated for ever.
+        // A conversion keeps the unknown property, so the row would need another conversion each time.
         if (read.Unknown?.Find(each => Definition.Columns.Any(c => each.Place.Path == $"$.{c.Names[^1]}")) is { } id)
         {
             throw new StateFormatException(
