@@ -80,7 +80,9 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
         // Registers and objects do not depend on the log of the store, whose users can be outdated after a start.
         if (need != Need.User && await clients.LoginOf(http).CatchUpAsync().ConfigureAwait(false) is not null)
         {
-            return (StatusCodes.Status503ServiceUnavailable, "The node cannot check rights until it has a leader.");
+            return (
+                StatusCodes.Status503ServiceUnavailable,
+                "The node cannot reach a leader. Check with synod status that a majority of the members runs.");
         }
         return null;
     }

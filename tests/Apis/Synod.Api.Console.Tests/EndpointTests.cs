@@ -39,6 +39,15 @@ public sealed class EndpointTests(EndpointTests.LoneNode node) : IClassFixture<E
         Assert.True((await caller).IsAnonymous);
     }
 
+    [Fact]
+    public async Task A_backup_without_a_leader_is_refused_with_a_remedy()
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var answer = await http.GetAsync(new Uri(node.UrlOf(isTls: false) + "/backup"));
+        Assert.Equal(503, (int)answer.StatusCode);
+        Assert.Contains("Check with synod status", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("/console/vendor/uplot.js")]
     [InlineData("/metrics")]
