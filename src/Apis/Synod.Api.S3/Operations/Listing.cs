@@ -17,6 +17,9 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     /// <summary>The last entry, if more follow.</summary>
     private Entry? _next;
 
+    /// <summary>The record of the last entry, until the page is sent.</summary>
+    private ObjectRecord? _lastRecord;
+
     public static int CountMaxOf(S3Call call, string parameter) =>
         Math.Min(EntriesMax, call.Count(parameter, EntriesMax));
 
@@ -46,17 +49,18 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         var (after, id) = (call.Target["key-marker"] ?? "", call.Target["version-id-marker"] ?? "");
         var countMax = CountMaxOf(call, "max-keys");
         var records = call.Catalog.ListAsync(bucket, _prefix, _delimiter, after, static r => r.Versions.Count > 0);
-        await FillAsync(after, countMax, records, (name, record) => record.Versions
-            // If the marked version was deleted, the key begins again, so that no version is skipped.
-            .Skip(name != after ? 0 : id.Length == 0 ? int.MaxValue
-                : record.Versions.ToList().FindIndex(v => v.Id == id) + 1)
+        await FillAsync(after, countMax, records, (name, record) => Unlisted(name, record)
             .Select(version => new Entry(name, version.Id, new(
                 version.IsDeleteMarker ? "DeleteMarker" : "Version", Describe(name, version), Xml.Owner(),
                 Xml.Of("VersionId", version.Id), Xml.Of("IsLatest", version.Id == record.Versions[0].Id)))));
         await SendAsync(
             "ListVersionsResult", Xml.Of("Name", bucket.Name), Xml.Of("MaxKeys", countMax), Name("KeyMarker", after),
             Xml.Of("VersionIdMarker", id), Name("NextKeyMarker", _next?.Name),
-            Xml.Of("NextVersionIdMarker", _next?.Id));
+            Xml.Of("NextVersionIdMarker", NextVersionMarker()));
+
+        IEnumerable<ObjectVersion> Unlisted(string name, ObjectRecord record) => name != after ? record.Versions
+            : id.Length == 0 ? []
+            : VersionMarker.Parse(id).RestOf(record.Versions);
     }
 
     public async Task SendUploadsAsync()
@@ -77,6 +81,11 @@ internal sealed class Listing(S3Call call, Bucket bucket)
             Xml.Of("NextUploadIdMarker", _next?.Id));
     }
 
+    /// <summary>A proxy can send the next request to a member of 0.3.0, which understands only a plain id.</summary>
+    private string? NextVersionMarker() => _next?.Id is { } id && call.Store.Calls.Predecessors.IsEmpty
+        ? VersionMarker.After(id, _lastRecord!.Versions).ToString()
+        : _next?.Id;
+
     private async Task FillAsync(
         string after, int countMax, IAsyncEnumerable<(string Name, ObjectRecord? Record)> records,
         Func<string, ObjectRecord, IEnumerable<Entry>> expand)
@@ -95,6 +104,7 @@ internal sealed class Listing(S3Call call, Bucket bucket)
                     return;
                 }
                 _entries.Add(entry);
+                _lastRecord = record;
             }
         }
     }
@@ -105,6 +115,7 @@ internal sealed class Listing(S3Call call, Bucket bucket)
         var entries = _entries.Select(static entry => entry.Element)
             .OrderBy(static element => element.Name == "CommonPrefixes").ToList();
         _entries.Clear();
+        _lastRecord = null;
         return call.SendAsync(
             root, fields, Name("Prefix", _prefix), Name("Delimiter", _delimiter.Length > 0 ? _delimiter : null),
             Xml.Of("EncodingType", call.Target["encoding-type"]), Xml.Of("IsTruncated", _next is not null), entries);

@@ -1,4 +1,5 @@
 using Synod.Blobs.Maintenance;
+using Synod.Blobs.Placement;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
@@ -46,6 +47,8 @@ internal sealed class PeerCalls(BlobNode node)
 
     /// <summary>The peers with a link. It may include this node.</summary>
     public IEnumerable<NodeId> Connected => _connected.Keys;
+
+    public PredecessorLinks Predecessors { get; } = new();
 
     /// <summary>Whether a peer has had no link for at least this time.</summary>
     public bool IsAway(NodeId peer, TimeSpan time) =>
@@ -189,9 +192,11 @@ internal sealed class PeerCalls(BlobNode node)
             case PeerEventKind.LinkUp when e.Lane == PeerLane.Bulk:
                 _connected.TryAdd(e.From, []);
                 LinksOpened++;
+                Predecessors.Take(e);
                 break;
             case PeerEventKind.LinkDown when e.Lane == PeerLane.Bulk && _connected.Remove(e.From, out var calls):
                 _lostAt[e.From] = node.Actor.Now;
+                Predecessors.Take(e);
                 End(calls, calls);
                 break;
         }
