@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Synod.Api.S3.Operations;
+using Synod.Api.S3.Protocol;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
 using Synod.Blobs.Tests;
@@ -20,7 +21,8 @@ public sealed class VersionPagesTests
     [InlineData(1, "c", "d e f")]
     [InlineData(0, "b c", "d e f")]
     [InlineData(-1, "c", "d e f")]
-    [InlineData(-1, "a b c d", "e f")]
+    [InlineData(-1, "c f", "d e")]
+    [InlineData(1, "a b c d", "e f")]
     [InlineData(0, "d f", "e")]
     [InlineData(1, "c d f", "e")]
     [InlineData(1, "c d e f", "")]
@@ -55,12 +57,44 @@ public sealed class VersionPagesTests
     [Theory]
     [InlineData("b", "c")]
     [InlineData("", "")]
-    [InlineData("unknown", "a b c")]
-    [InlineData("b.-1.x", "a b c")]
     public async Task A_client_can_name_a_version_itself(string marker, string rest)
     {
         await PutAsync("c b a");
         Assert.Equal(rest, await ListAfterAsync(marker));
+    }
+
+    [Theory]
+    [InlineData("unknown")]
+    [InlineData("x.y.-1")]
+    [InlineData("..")]
+    public async Task A_marker_that_names_no_version_is_refused(string marker)
+    {
+        await PutAsync("c b a");
+        Assert.Equal("InvalidArgument", (await Assert.ThrowsAsync<S3Exception>(() => ListAfterAsync(marker))).Code);
+    }
+
+    [Fact]
+    public void With_any_clocks_and_deletions_a_marker_gives_the_exact_rest_or_nothing()
+    {
+        var random = new Random(1);
+        for (var trial = 0; trial < 5000; trial++)
+        {
+            var versions = "a b null d e".Split(' ')
+                .Select(id => new ObjectVersion(id, Bucket.Created.AddSeconds(random.Next(4)))).ToList();
+            var listed = random.Next(versions.Count) + 1;
+            var marker = VersionMarker.After(versions[listed - 1].Id, versions).ToString();
+            var kept = versions.FindAll(_ => random.Next(2) == 0);
+
+            if (VersionMarker.Parse(marker).RestOf(kept) is { } rest)
+            {
+                Assert.Equal(versions.Skip(listed).Where(kept.Contains), rest);
+            }
+            else
+            {
+                Assert.DoesNotContain(versions[listed - 1], kept);
+                Assert.DoesNotContain(versions[listed], kept);
+            }
+        }
     }
 
     [Fact]
@@ -70,6 +104,7 @@ public sealed class VersionPagesTests
         var link = new PeerEvent(PeerEventKind.LinkUp, default, PeerLane.Bulk, default, default, null);
         _store.Calls.Predecessors.Take(link with { FeatureLevel = LinkLevel.Predecessor });
         Assert.Equal("c", await FirstMarkerAsync());
+        Assert.Equal("a b c d", await ListAfterAsync("deleted"));
         _store.Calls.Predecessors.Take(link with { FeatureLevel = LinkLevel.Own });
         Assert.NotEqual("c", await FirstMarkerAsync());
     }

@@ -60,7 +60,7 @@ internal sealed class Listing(S3Call call, Bucket bucket)
 
         IEnumerable<ObjectVersion> Unlisted(string name, ObjectRecord record) => name != after ? record.Versions
             : id.Length == 0 ? []
-            : VersionMarker.Parse(id).RestOf(record.Versions);
+            : VersionMarker.Parse(id).RestOf(record.Versions) ?? AfterLostMarker(record);
     }
 
     public async Task SendUploadsAsync()
@@ -85,6 +85,15 @@ internal sealed class Listing(S3Call call, Bucket bucket)
     private string? NextVersionMarker() => _next?.Id is { } id && call.Store.Calls.Predecessors.IsEmpty
         ? VersionMarker.After(id, _lastRecord!.Versions).ToString()
         : _next?.Id;
+
+    /// <summary>
+    /// A script that keeps the newest versions would delete them if the key began again. Beside a member of 0.3.0 all
+    /// markers are plain ids, so a refusal would stop every script that empties a bucket.
+    /// </summary>
+    private IReadOnlyList<ObjectVersion> AfterLostMarker(ObjectRecord record) => call.Store.Calls.Predecessors.IsEmpty
+        ? throw S3Exception.Argument(
+            "The version of the version-id-marker does not exist. List this key again from its beginning.")
+        : record.Versions;
 
     private async Task FillAsync(
         string after, int countMax, IAsyncEnumerable<(string Name, ObjectRecord? Record)> records,

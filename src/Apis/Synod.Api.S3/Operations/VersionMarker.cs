@@ -5,39 +5,61 @@ namespace Synod.Api.S3.Operations;
 
 /// <summary>
 /// The place in the versions of a key at which a listing continues. Clients often delete versions between two pages,
-/// and a random id does not say where its version was. So the marker also describes the versions that follow.
+/// and a random id does not say where its version was. So the marker describes the place in three ways.
 /// </summary>
-/// <param name="LastId">The last listed version.</param>
-/// <param name="RestCount">How many versions follow it. That never grows, because new versions come first.</param>
-/// <param name="RestTicksMax">The latest time among them. Clocks differ, so any of them can have it.</param>
-internal readonly record struct VersionMarker(string LastId, int RestCount, long RestTicksMax)
+/// <param name="Last">The name of the last listed version.</param>
+/// <param name="Next">The name of the version after it, or an empty text.</param>
+/// <param name="BorderTicks">
+/// No listed version is older than this, and all others are. It is null if no time divides them so, which equal times
+/// or different clocks can cause.
+/// </param>
+internal sealed record VersionMarker(string Last, string Next, long? BorderTicks)
 {
     public static VersionMarker After(string id, IReadOnlyList<ObjectVersion> versions)
     {
-        var times = versions.Skip(IndexOf(id, versions) + 1).Select(static each => each.Modified.UtcTicks).ToList();
-        return new(id, times.Count, times.DefaultIfEmpty().Max());
+        var listed = versions.TakeWhile(version => version.Id != id).Count() + 1;
+        var last = NameOf(versions[listed - 1]);
+        if (listed == versions.Count)
+        {
+            return new(last, Next: "", BorderTicks: 0);
+        }
+        var border = versions.Take(listed).Min(TicksOf);
+        return new(last, NameOf(versions[listed]), versions.Skip(listed).Max(TicksOf) < border ? border : null);
     }
 
     /// <summary>Any other text than that of <see cref="ToString"/> is a plain id.</summary>
-    public static VersionMarker Parse(string text) =>
-        text.Split('.') is [var id, var countText, var ticksText]
-        && int.TryParse(countText, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-        && long.TryParse(ticksText, NumberStyles.None, CultureInfo.InvariantCulture, out var ticks)
-            ? new(id, count, ticks)
-            : new(text, int.MaxValue, long.MaxValue);
+    public static VersionMarker Parse(string text) => text.Split('.') is [var last, var next, var border]
+        ? new(last, next, ParseTicks(border))
+        : new(text, Next: "", BorderTicks: null);
 
-    /// <summary>Skips only versions that are certainly listed already, or newer than the listing.</summary>
-    public IEnumerable<ObjectVersion> RestOf(IReadOnlyList<ObjectVersion> versions)
+    /// <summary>The versions that are not listed yet, or null if deletions have left no trace of the place.</summary>
+    public IEnumerable<ObjectVersion>? RestOf(IReadOnlyList<ObjectVersion> versions)
     {
-        var ticksMax = RestTicksMax;
-        return versions
-            .Skip(Math.Max(IndexOf(LastId, versions) + 1, versions.Count - RestCount))
-            .SkipWhile(version => version.Modified.UtcTicks > ticksMax);
+        foreach (var (index, version) in versions.Index())
+        {
+            if (NameOf(version) == Last || version.Id == Last)
+            {
+                return versions.Skip(index + 1);
+            }
+            if (NameOf(version) == Next)
+            {
+                return versions.Skip(index);
+            }
+        }
+        return BorderTicks is { } border
+            ? versions.Reverse().TakeWhile(version => TicksOf(version) < border).Reverse()
+            : null;
     }
 
-    public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{LastId}.{RestCount}.{RestTicksMax}");
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Last}.{Next}.{BorderTicks}");
 
-    private static int IndexOf(string id, IReadOnlyList<ObjectVersion> versions) =>
-        versions.ToList().FindIndex(version => version.Id == id);
+    /// <summary>A new version can take over the id "null", so that name includes the time.</summary>
+    private static string NameOf(ObjectVersion version) => version.Id == ObjectVersion.NullId
+        ? string.Create(CultureInfo.InvariantCulture, $"{version.Id}-{TicksOf(version)}")
+        : version.Id;
+
+    private static long TicksOf(ObjectVersion version) => version.Modified.UtcTicks;
+
+    private static long? ParseTicks(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ticks) ? ticks : null;
 }
