@@ -119,7 +119,8 @@ internal static class SnapshotCommand
                 + $"{revision ?? snapshot.State.Revision}, ")
                 + string.Create(
                     CultureInfo.InvariantCulture,
-                    $"with {snapshot.State.Keys} keys and {snapshot.State.Leases} leases. ")
+                    $"with {snapshot.State.Keys} {(snapshot.State.Keys == 1 ? "key" : "keys")} "
+                    + $"and {snapshot.State.Leases} {(snapshot.State.Leases == 1 ? "lease" : "leases")}. ")
                 + RestoreOptions.NextSteps);
             return SynodCommandLine.ExitCodeDone;
         });

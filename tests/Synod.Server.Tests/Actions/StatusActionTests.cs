@@ -93,7 +93,7 @@ public sealed class StatusActionTests : ClientCommandTest
         Assert.Equal(1, await Actions(server.Endpoint).StatusAsync(json: false, default));
 
         Assert.Matches(@" b [- ]+ starting [- ]+ copied\n.* c +unreachable\n", Output);
-        Assert.Contains("reports: alarm NOSPACE of member ab (a)\n", Error, StringComparison.Ordinal);
+        Assert.Contains("reports: alarm NOSPACE of member ab (a). Writes are refused", Error, StringComparison.Ordinal);
     }
 
     [Fact]

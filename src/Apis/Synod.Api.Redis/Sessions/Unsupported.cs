@@ -29,9 +29,11 @@ internal static class Unsupported
     ];
 
     private static IEnumerable<CommandSpec> Rows(string names, string hint) => names.Split(' ').Select(name =>
-        new CommandSpec(name, -1, (_, _, reply) =>
-            reply.Error($"ERR unknown command '{name}': Synod does not support it: {hint}"))
-        {
-            IsUnsupported = true,
-        });
+        Row(name, $"ERR unknown command '{name}': Synod does not support it: {hint}"));
+
+    private static CommandSpec Row(string name, string error) => new(name, -1, (_, _, reply) => reply.Error(error))
+    {
+        IsUnsupported = true,
+        CheckQueued = (_, _) => error,
+    };
 }

@@ -34,8 +34,8 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
     public static void Queue(ClientSession session, Command command, CommandSpec spec, ReplyWriter reply)
     {
         var transaction = session.Transaction;
-        var refusal = spec.InMulti == InMulti.Refused ? NotAllowed(spec.Name)
-            : spec.CheckQueued?.Invoke(session, command) ?? Refuse(transaction, command);
+        var refusal = spec.CheckQueued?.Invoke(session, command)
+            ?? (spec.InMulti == InMulti.Refused ? NotAllowed(spec.Name) : Refuse(transaction, command));
         if (refusal is not null)
         {
             transaction.Refused(spec.Name, refusal);

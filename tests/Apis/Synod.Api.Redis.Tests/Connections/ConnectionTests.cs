@@ -331,5 +331,9 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
             "-ERR unknown command 'exec2'", client.Ask("exec2 a").ToLowerInvariant().Replace(
                 "-err", "-ERR", StringComparison.Ordinal), StringComparison.Ordinal);
         Assert.StartsWith("-ERR unknown command 'xadd': Synod", client.Ask("XADD s * a 1"), StringComparison.Ordinal);
+
+        client.Ask("MULTI");
+        Assert.StartsWith("-ERR unknown command 'xadd': Synod", client.Ask("XADD s * a 1"), StringComparison.Ordinal);
+        Assert.StartsWith("-EXECABORT", client.Ask("EXEC"), StringComparison.Ordinal);
     }
 }
