@@ -15,6 +15,18 @@ public sealed class InProcessRequestTests
         await Assert.ThrowsAsync<IOException>(() => content.Stream!.WriteAsync(new byte[1]).AsTask());
     }
 
+    [Fact]
+    public async Task A_cancelled_read_of_a_closed_response_reports_its_cancellation()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://node/watch");
+        using var exchange = new InProcessExchange(request, CancellationToken.None);
+        var response = await exchange.RunAsync(Task.CompletedTask);
+        var body = await response.Content.ReadAsStreamAsync();
+        response.Dispose();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => body.ReadAsync(new byte[1], new CancellationToken(canceled: true)).AsTask());
+    }
+
     /// <summary>Like the content of a cancelled gRPC call: it has ended, but a writer still has its stream.</summary>
     private sealed class EndedContent : HttpContent
     {

@@ -5,11 +5,21 @@ internal sealed class ClientStream(Stream inner, Action closed) : SequentialStre
 {
     public override bool CanRead => true;
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        inner.ReadAsync(buffer, cancellationToken);
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException closedPipe) when (cancellationToken.IsCancellationRequested)
+        {
+            // gRPC closes the response at the deadline of a call. That must not look like a broken connection.
+            throw new OperationCanceledException("The call has ended.", closedPipe, cancellationToken);
+        }
+    }
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        inner.ReadAsync(buffer, offset, count, cancellationToken);
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override int Read(byte[] buffer, int offset, int count) => inner.Read(buffer, offset, count);
 
