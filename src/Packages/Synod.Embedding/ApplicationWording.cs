@@ -10,8 +10,8 @@ internal static class ApplicationWording
     private static readonly (string Server, string Application)[] Phrases =
     [
         ("start it with --initial-cluster-state existing from now on",
-            $"remove {nameof(SynodNodeOptions.Init)} from now on. With AddSynodMember outside Development that is "
-            + $"enough; otherwise also set {nameof(SynodNodeOptions.Join)} = true"),
+            $"this is normal on a developer's machine. In production, remove {nameof(SynodNodeOptions.Init)} now. If "
+            + $"it runs with AddSynodNode or in Development, also set {nameof(SynodNodeOptions.Join)} = true"),
         ("run synod init for each founder", $"start all founders once with {nameof(SynodNodeOptions.Init)} = true"),
         ("run synod init again", $"start once with {nameof(SynodNodeOptions.Init)} = true"),
         ("--initial-cluster-state is existing", $"{nameof(SynodNodeOptions.Join)} is true"),

@@ -30,6 +30,7 @@ public sealed class Replicated<T>
     /// may be applied.
     /// </exception>
     /// <exception cref="StateFormatException">The command or a value does not survive JSON.</exception>
+    /// <exception cref="UniqueIndexException">The command would break a unique index.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
         ICommand<T, TAnswer> command, CancellationToken cancellationToken = default) =>
         _typed.ExecuteAsync(command, null, cancellationToken);
@@ -42,8 +43,9 @@ public sealed class Replicated<T>
     /// <param name="command">The command. If its Apply throws, nothing changes, and this call throws the same.</param>
     /// <param name="requestId">Up to 256 characters that only this command and its repetitions have.</param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
-    /// <exception cref="SynodException">There was no answer in time.</exception>
+    /// <exception cref="SynodException">There was no answer in time, or the state is full.</exception>
     /// <exception cref="StateFormatException">The command, its answer or a value does not survive JSON.</exception>
+    /// <exception cref="UniqueIndexException">The command would break a unique index.</exception>
     /// <exception cref="RequestIdReusedException">Another command was carried out with this id.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
         ICommand<T, TAnswer> command, string requestId, CancellationToken cancellationToken = default)
