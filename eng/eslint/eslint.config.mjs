@@ -2,7 +2,7 @@
 import js from '@eslint/js';
 import globals from 'globals';
 
-const browserFiles = ['**/wwwroot/**'];
+const browserFiles = ['**/wwwroot/**', 'eng/site/template/**'];
 
 export default [
   js.configs.recommended,
