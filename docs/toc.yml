@@ -154,6 +154,7 @@
     - href: decisions/0110-the-application-edits-its-rows.md
     - href: decisions/0113-grains-repeat-conditional-writes.md
     - href: decisions/0114-the-template-starts-its-cluster-in-c-sharp.md
+    - href: decisions/0115-an-uncertain-value-is-marked.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

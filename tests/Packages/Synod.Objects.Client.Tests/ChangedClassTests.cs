@@ -157,6 +157,55 @@ public sealed class ChangedClassTests
     }
 
     [Fact]
+    public async Task A_calculated_property_of_a_class_overwrites_no_stored_value()
+    {
+        await WriteAsync<Order<int>>(static order => order.Value = 107);
+        await WriteAsync<CalculatingOrder>(static order => order.Count++);
+        Assert.Equal(107, await ReadAsync<int>());
+    }
+
+    [Fact]
+    public async Task A_struct_that_moves_and_changes_gets_no_value_of_another()
+    {
+        await WriteAsync<Order<Amount[]>>(static order => order.Value = [new(10, 1), new(20, 2)]);
+
+        await WriteAsync<Order<CalculatedAmount[]>>(static order => order.Value = [order.Value![1] with { Net = 21 }]);
+
+        Assert.Equal(new(21), Assert.Single((await ReadAsync<CalculatedAmount[]>())!));
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<Amount[]>);
+    }
+
+    [Fact]
+    public async Task Structs_that_differ_only_in_their_references_keep_their_values()
+    {
+        await WriteAsync<Order<List<Share>>>(
+            static order => order.Value = [new(new(new Order()), 1), new(new(new Order()), 2)]);
+        await WriteAsync<Order<List<CalculatedShare>>>(static order => order.Value!.Reverse());
+        Assert.Equal([2, 1], (await ReadAsync<List<Share>>())!.Select(static share => share.Part));
+    }
+
+    [Fact]
+    public async Task Concurrent_changes_of_a_map_keep_the_values_under_their_keys()
+    {
+        var amounts = _database.Open<Values<Amount>>();
+        await amounts.WriteAsync(static values => values.Map.SetAsync(1, new(100, 107)));
+        var attempts = 0;
+
+        await _database.Open<Values<CalculatedAmount>>().WriteAsync(async values =>
+        {
+            await values.Map.SetAsync(0, new(5));
+            await values.Map.SetAsync(1, new(101));
+            if (attempts++ == 0)
+            {
+                await amounts.WriteAsync(static other => other.Map.SetAsync(2, new(200, 214)));
+            }
+        });
+
+        Assert.Equal(new(200, 214), await amounts.ReadAsync(static async values => await values.Map.GetAsync(2)));
+        Assert.Equal(new(101, 107), await amounts.ReadAsync(static async values => await values.Map.GetAsync(1)));
+    }
+
+    [Fact]
     public async Task An_object_can_change_after_a_clock_has_changed_what_its_struct_calculates()
     {
         await WriteAsync<Order<Deadline>>(static order => order.Value = new(1));
@@ -213,6 +262,18 @@ public sealed class ChangedClassTests
     private readonly record struct CalculatedLinks(Ref<Order>? First)
     {
         public Ref<Order>? Last => First;
+    }
+
+    private readonly record struct Share(Ref<Order>? Order, int Part);
+
+    private readonly record struct CalculatedShare(Ref<Order>? Order)
+    {
+        public int Part => Order is null ? 0 : 100;
+    }
+
+    private sealed class CalculatingOrder : Order
+    {
+        public int Value => 2 * Count;
     }
 
     private class Order

@@ -17,8 +17,10 @@ internal readonly record struct PayerId(long Value);
 
 internal sealed record Payer(PayerId Parent);
 
-internal sealed record Price(int Net)
+internal sealed record Price(int Net, string? Note)
 {
+    public decimal Fee { get; set => field = Math.Round(value); }
+
     public int Gross => Net * 119 / 100;
 }
 

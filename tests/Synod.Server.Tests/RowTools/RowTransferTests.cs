@@ -93,6 +93,7 @@ public sealed class RowTransferTests : RowsTest
         await StartAsync<Billing>();
         await RequireLoginsAsync();
 
+        await RefusedAsync("Fee", "import", Exported("""[{"Net":100,"Note":null,"Fee":1.2}]"""));
         await RefusedAsync("$[0].Gross", "import", Exported("""[{"Net":100,"Gross":107}]"""));
         await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200}]"""));
 

@@ -31,7 +31,7 @@ internal sealed record AnswerNote(
         json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes),
         [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], [])
     {
-        CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsStored select ChecksumOf(value.Path)],
+        CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsData select ChecksumOf(value.Path)],
     };
 
     public static AnswerNote Read(ReadOnlyMemory<byte> bytes)

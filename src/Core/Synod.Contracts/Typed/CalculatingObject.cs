@@ -3,95 +3,55 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>An object with calculated properties, before or after a change. See <see cref="ShadowedValues"/>.</summary>
-internal sealed class CalculatingObject
+/// <summary>Whether an object calculates or ignores a property, so that a read skips its stored value.</summary>
+internal delegate bool SkipRule(JsonPropertyInfo property, JsonTypeInfo owner);
+
+/// <summary>An object that skips properties, before or after a change. See <see cref="ShadowedValues"/>.</summary>
+/// <param name="Place">Its JSON.</param>
+/// <param name="Row">Identifies its row, its stored object, or its entry of a stored map.</param>
+/// <param name="Content">All that its type reads. A calculation is left out, because a clock can change it.</param>
+/// <param name="Item">The content of the outermost item of a list that it belongs to; null outside of lists.</param>
+internal sealed record CalculatingObject(JsonPlace Place, object Row, string Content, string? Item)
 {
-    private readonly JsonPlace _place;
+    /// <summary>Its row and its path there, with indexes and keys.</summary>
+    public (object Row, string Path) Address { get; } = (Row, Place.Node.GetPath()[Place.Root.Node.GetPath().Length..]);
 
-    /// <summary>The JSON of each shadowed value; null for one that its writer has omitted.</summary>
-    private List<(string Name, string? Json)> _shadowed = [];
+    /// <summary>The JSON that its type writes for it.</summary>
+    public JsonNode Rewritten => field ??= Place.RewriteKnown(Place.Node);
 
-    private CalculatingObject(object row, JsonPlace place, JsonNode written)
+    /// <summary>The skipped properties of all objects in a row.</summary>
+    public static List<SkippedValue> ValuesIn(object row, IEnumerable<JsonPlace> places, SkipRule skips)
     {
-        _place = place;
-        Place = (row, place.Node.GetPath(), place.Contract.Type);
-        // Only what the type reads identifies an object, because a clock can change a calculation.
-        foreach (var part in JsonPlace.AllOf(written, place.Declared))
-        {
-            if (part is { Contract.Kind: JsonTypeInfoKind.Object, Node: JsonObject members })
-            {
-                var read = part.Contract.Properties.Except(CalculatedIn(part)).Select(static each => each.Name);
-                members.Select(static member => member.Key).Except(read).ToList().ForEach(name => members.Remove(name));
-            }
-        }
-        Content = (Place.Type, written.ToJsonString());
-        Values = [.. written.AsObject().Select(member => (Place.Type, member.Key, member.Value?.ToJsonString()))];
+        var objects = places.Where(place => place.Node is JsonObject && SkippedIn(place, skips).Any())
+            .Where(static place => place.CanBeReadAlone);
+        return
+        [
+            .. from inItem in objects.GroupBy(OutermostItemOf)
+               let item = inItem.Key is { } outer ? ContentOf(outer, skips) : null
+               from place in inItem
+               let owner = new CalculatingObject(place, row, ContentOf(place, skips), item)
+               from property in SkippedIn(place, skips)
+               select new SkippedValue(owner, property),
+        ];
     }
 
-    public (object Row, string Path, Type Type) Place { get; }
+    private static IEnumerable<JsonPropertyInfo> SkippedIn(JsonPlace place, SkipRule skips) =>
+        place.Contract.Properties.Where(each => !each.IsExtensionData && skips(each, place.Contract));
 
-    /// <summary>All that it stores.</summary>
-    public (Type Type, string Json) Content { get; }
+    private static JsonPlace? OutermostItemOf(JsonPlace place) => place.Outer is { } outer
+        ? OutermostItemOf(outer) ?? (outer.Contract.Kind == JsonTypeInfoKind.Enumerable ? place : null)
+        : null;
 
-    /// <summary>The same, by property.</summary>
-    public List<(Type Type, string Name, string? Json)> Values { get; }
-
-    public bool IsInList => HasListAround(_place.Node);
-
-    /// <summary>The name of its first shadowed value; null if it has none.</summary>
-    public string? ShadowedName => _shadowed.FirstOrDefault().Name;
-
-    /// <param name="row">Identifies the row.</param>
-    /// <param name="places">The parts of its stored JSON.</param>
-    /// <param name="mayBeData">Whether an earlier version can have stored a property that is calculated now.</param>
-    public static IEnumerable<CalculatingObject> StoredIn(
-        object row, IEnumerable<JsonPlace> places, Func<JsonPlace, JsonPropertyInfo, bool> mayBeData)
+    private static string ContentOf(JsonPlace place, SkipRule skips)
     {
-        foreach (var place in places.Where(static each => Calculates(each) && each.CanBeReadAlone))
+        var json = place.CanBeReadAlone ? place.RewriteKnown(place.Node) : place.Node.DeepClone();
+        foreach (var part in JsonPlace.AllOf(json, place.Declared))
         {
-            var written = place.Rewrite()!;
-            List<(string, string?)> shadowed =
-            [
-                .. from property in CalculatedIn(place)
-                   let name = place.StoredNameOf(property)
-                   let value = name is null ? null : place.Node[name]
-                   where mayBeData(place, property) && !JsonNode.DeepEquals(value, written[property.Name])
-                   select (property.Name, name is null ? null : value?.ToJsonString() ?? "null"),
-            ];
-            yield return new(row, place, written) { _shadowed = shadowed };
-        }
-    }
-
-    public static IEnumerable<CalculatingObject> WrittenIn(object row, IEnumerable<JsonPlace> places) =>
-        places.Where(Calculates).Select(place => new CalculatingObject(row, place, place.Node.DeepClone()));
-
-    public bool ShadowsLike(CalculatingObject other) => _shadowed.SequenceEqual(other._shadowed);
-
-    /// <summary>Puts its shadowed values into the JSON of a written object.</summary>
-    public void PassTo(CalculatingObject heir)
-    {
-        heir._shadowed = _shadowed;
-        foreach (var (name, json) in _shadowed)
-        {
-            if (json is null)
+            foreach (var property in SkippedIn(part, skips))
             {
-                heir._place.Node.AsObject().Remove(name);
-            }
-            else
-            {
-                heir._place.Node[name] = JsonNode.Parse(json);
+                (part.Node as JsonObject)?.Remove(property.Name);
             }
         }
+        return json.ToJsonString();
     }
-
-    private static bool Calculates(JsonPlace place) => place.Node is JsonObject && CalculatedIn(place).Count > 0;
-
-    private static List<JsonPropertyInfo> CalculatedIn(JsonPlace place) =>
-    [
-        .. place.Contract.Properties.Where(
-            each => each is { Get: not null, IsExtensionData: false } && !JsonPlace.IsRead(each, place.Contract)),
-    ];
-
-    private static bool HasListAround(JsonNode node) =>
-        node.Parent is { } parent && (parent is JsonArray || HasListAround(parent));
 }

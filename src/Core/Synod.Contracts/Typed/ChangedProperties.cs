@@ -32,6 +32,7 @@ internal static class ChangedProperties
         }
         var count = members.Count;
         var isPresent = PropertyModel.AllOf(place.Contract).ToLookup(each => place.StoredNameOf(each.Property) != null);
+        RefuseMarks(place, isPresent[true]);
         foreach (var model in isPresent[false].Where(static each => each.IsNullIfAbsent))
         {
             members.Add(model.Property.Name, null);
@@ -77,22 +78,48 @@ internal static class ChangedProperties
         foreach (var model in present)
         {
             var name = place.StoredNameOf(model.Property)!;
-            var mustSurvive = model.Role switch
-            {
-                PropertyRole.Calculated => writers?.Store($"{place.Path}.{name}") == true,
-                PropertyRole.Stored or PropertyRole.SetOnly => writers?.AreDescribed == true,
-                _ => true,
-            };
             if (writers is { AreAmbiguous: true } && model.Role != PropertyRole.Stored
-                && writers.HaveOtherEnumWithin($"{place.Path}.{name}"))
+                && writers.Store($"{place.Path}.{name}") && writers.HaveOtherEnumWithin($"{place.Path}.{name}"))
             {
                 throw new JsonException($"{place.Path}.{name} has a stored enum, but {ReasonOf(model.Role)}.");
             }
-            if (mustSurvive
+            if ((!model.IsCalculated || writers?.Store($"{place.Path}.{name}") == true)
                 && !JsonNode.DeepEquals(place.Node[name], (written ??= place.Rewrite()!)[model.Property.Name])
+                && !(writers?.AreDescribed != true && IsConverted(place, model, name))
                 && !IsOnlySpelledOtherwise(place, model, place.Node[name]))
             {
                 throw new JsonException($"{place.Path}.{name} has a stored value, but {ReasonOf(model.Role)}.");
+            }
+        }
+    }
+
+    /// <summary>
+    /// The releases up to 0.3.0 let a setter convert a stored value: to lower case, from empty to a default, or into
+    /// another property. A setter that has no effect, or that changes an amount, loses the value.
+    /// </summary>
+    private static bool IsConverted(JsonPlace place, PropertyModel model, string name)
+    {
+        if (model is not ({ Role: PropertyRole.Stored } or { Role: PropertyRole.SetOnly, HasField: false }))
+        {
+            return false;
+        }
+        if (place.Node[name] is not { } stored || stored.ToString().Trim() is "" or "0" or "[]")
+        {
+            return true;
+        }
+        var isAmount = model.Role == PropertyRole.Stored && stored.GetValueKind() == JsonValueKind.Number;
+        return !isAmount && !place.ReadsAlikeWith(name, null);
+    }
+
+    private static void RefuseMarks(JsonPlace place, IEnumerable<PropertyModel> present)
+    {
+        foreach (var model in present.Where(static each => each.Role != PropertyRole.Calculated))
+        {
+            if (place.Node[place.StoredNameOf(model.Property)!] is { } value && UncertainMark.Is(value))
+            {
+                throw new JsonException(
+                    $"{value.GetPath()} is uncertain: {value[1]!.ToJsonString()} may belong to another object. A "
+                    + "version that does not read the property has changed it. Write its value with synod rows put.");
             }
         }
     }
@@ -117,15 +144,18 @@ internal static class ChangedProperties
 
     private static void CheckOrder(JsonPlace place, JsonArray items, IWriters? writers)
     {
-        if (TypeShapes.OrderOf(place.Contract.Type) is not { } order || writers?.KeepOrder(place.Path) != true)
+        if (TypeShapes.OrderOf(place.Contract.Type) is not { } order)
         {
             return;
         }
         var options = LenientOptionsOf(place);
         var item = options.GetTypeInfo(place.Contract.ElementType!);
-        JsonArray inOrder = new([.. items.Select(each => Rewrite(each, item))]);
-        var written = Rewrite(items, options.GetTypeInfo(place.Contract.Type));
-        if (written is JsonArray && !JsonNode.DeepEquals(inOrder, written))
+        if (Rewrite(items, options.GetTypeInfo(place.Contract.Type)) is not JsonArray written)
+        {
+            return;
+        }
+        if (written.Count < items.Count || (writers?.KeepOrder(place.Path) == true
+            && !items.Zip(written).All(pair => JsonNode.DeepEquals(Rewrite(pair.First, item), pair.Second))))
         {
             throw new JsonException($"{place.Path} is stored as a list, which a {order} would change.");
         }

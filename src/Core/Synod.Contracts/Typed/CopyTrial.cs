@@ -4,7 +4,7 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>
 /// Tells a new object from a copy that has no text of its source. Nothing in the object shows that. So the command runs
-/// once more without the possible sources: what it still creates then is no copy. See docs/decisions/0082.
+/// once more without the possible sources: what it still creates then is no copy. See docs/decisions/0073.
 /// </summary>
 internal sealed class CopyTrial(KeptMembers command)
 {

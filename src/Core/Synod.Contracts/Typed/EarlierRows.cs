@@ -1,77 +1,129 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
 /// <summary>Keeps the <see cref="ShadowedValues"/> of the releases up to 0.3.0 through one command.</summary>
-internal sealed class EarlierRows(Rows before, StateJson json, RowCodec codec)
+internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schema, RowCodec codec)
 {
-    private const string Remedy =
-        " Give the property a setter to keep its values, or add an upgrade that removes them.";
-
     private readonly List<(RowKey Key, RowFormat Format)> _used = [];
+    private bool _hasIgnoredValues;
+
+    /// <summary>The calculated and ignored properties of a stored row, after its upgrades and defaults.</summary>
+    /// <exception cref="JsonException">The type cannot read the row.</exception>
+    public static List<SkippedValue> SkippedIn(RowKey key, Row row, RowFormat format, StateJson json, IWriters? writers)
+    {
+        var upgraded = format.Upgrade(json.Stored.Parse(row.Json)!, row.Upgrades);
+        var places = JsonPlace.AllOf(upgraded, json.ContractOf(format.Type));
+        List<UnknownMembers> unknown = [.. places.Select(UnknownMembers.TakeFrom).OfType<UnknownMembers>()];
+        places.ForEach(place => ChangedProperties.Adapt(place, writers));
+        unknown.ForEach(static each => each.PutBack());
+        return CalculatingObject.ValuesIn(key, places, Skips);
+    }
 
     /// <summary>Notes a row that the command reads or replaces.</summary>
-    public void Note(RowKey key, RowFormat format) => _used.Add((key, format));
+    /// <param name="key">Its key.</param>
+    /// <param name="format">The format of its table.</param>
+    /// <param name="unknown">
+    /// What its type lacks. The ignored values of earlier releases are removed from it. Otherwise
+    /// <see cref="KeptMembers"/> would refuse copies that these releases allow.
+    /// </param>
+    public void Note(RowKey key, RowFormat format, List<UnknownMembers>? unknown)
+    {
+        _used.Add((key, format));
+        foreach (var (place, members) in unknown ?? [])
+        {
+            foreach (var model in PropertyModel.AllOf(place.Contract))
+            {
+                if (model.Role == PropertyRole.Ignored && IsDoubtful(key, format, place, model))
+                {
+                    _hasIgnoredValues |= members.Remove(model.Property.Name);
+                }
+            }
+        }
+        unknown?.RemoveAll(static each => each.Members.Count == 0);
+    }
 
     /// <param name="changed">The changed rows, whose JSON gets the values. A removed one has no format.</param>
-    /// <exception cref="StateFormatException">It is not certain which object has a value.</exception>
+    /// <exception cref="StateFormatException">A value cannot be kept.</exception>
     public void KeepIn(List<(RowKey Key, RowFormat? Format, byte[] Json)> changed)
     {
-        if (changed.TrueForAll(static row => row.Format is null) || !_used.Exists(MayShadow))
+        if (changed.TrueForAll(static row => row.Format is null) || !(_hasIgnoredValues || _used.Exists(MayShadow)))
         {
             return;
         }
         var keys = changed.ToLookup(static row => (object)row.Key);
         var isChanged = _used.DistinctBy(static each => each.Key).SelectMany(each => StoredIn(each.Key, each.Format))
-            .ToLookup(each => keys.Contains(each.Place.Row));
-        var nodes = changed.ConvertAll(row => row.Format is null ? null : json.Stored.Parse(row.Json));
-        var written = changed.SelectMany((row, i) => WrittenIn(row.Key, row.Format, nodes[i]));
-        var heirs = new ShadowedValues([.. isChanged[true]], [.. written])
-            .Keep(isChanged[false], static reason => new StateFormatException(reason + Remedy));
+            .ToLookup(each => keys.Contains(each.Owner.Row));
+        var written = changed.ConvertAll(row => row.Format is null ? [] : WrittenIn(row.Key, row.Format, row.Json));
+        ShadowedValues.Keep(isChanged[true], written.SelectMany(static row => row), isChanged[false], Refusal);
         for (var i = 0; i < changed.Count; i++)
         {
-            if (heirs.Contains(changed[i].Key))
+            if (written[i].FindAll(static each => each.IsShadowed) is [var first, ..] kept)
             {
-                changed[i] = changed[i] with { Json = StoredJson.BytesOf(nodes[i]) };
-                codec.StoreOutline(changed[i].Format!);
+                kept.ForEach(value => RefuseIndexed(changed[i].Key, value));
+                changed[i] = changed[i] with { Json = StoredJson.BytesOf(first.Owner.Place.Root.Node) };
+                if (kept.Exists(static each => ModelOf(each).IsCalculated))
+                {
+                    codec.StoreOutline(changed[i].Format!);
+                }
             }
         }
     }
 
+    private static bool Skips(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        PropertyModel.Of(property, owner).IsSkipped;
+
+    private static PropertyModel ModelOf(SkippedValue value) =>
+        PropertyModel.Of(value.Property, value.Owner.Place.Contract);
+
+    private static StateFormatException Refusal(string reason) =>
+        new($"{reason} Let the setter keep its value, or add an upgrade that removes the stored values.");
+
+    /// <summary>An index has the JSON, so it would not find the row by the value that the application sees.</summary>
+    private void RefuseIndexed(RowKey key, SkippedValue value)
+    {
+        if (value is { HasSetter: true, Owner.Place.Outer: null } && schema.Indexes.Any(index =>
+            index.Format.Table == key.Table && index.Definition.Columns.Any(column => column.Names[^1] == value.Name)))
+        {
+            throw Refusal($"{key} has an indexed value at {value}, which its setter discards.");
+        }
+    }
+
+    /// <summary>Whether the stored shapes leave open if a skipped value is data.</summary>
+    private bool IsDoubtful(RowKey key, RowFormat format, JsonPlace place, PropertyModel model)
+    {
+        var history = TableHistory.Of(before, format, json);
+        var path = $"{place.Path}.{model.Property.Name}";
+        return model.IsCalculated
+            ? history.LacksRole(path, before.Find(key)!)
+            : history.At(path, before.Find(key)!).All(static value => value.Role != PropertyRole.Stored);
+    }
+
     private bool MayShadow((RowKey Key, RowFormat Format) used) => before.Find(used.Key) is { } row
         && TableHistory.Of(before, used.Format, json) is var history
-        && Array.Exists(history.Own, own => own.Role == PropertyRole.Calculated && history.LacksRole(own.Path, row))
+        && Array.Exists(history.Own, own => own.IsCalculated && history.LacksRole(own.Path, row))
         && !(row.Upgrades == used.Format.Version && json.Stored.GivesAgain(row.Json, used.Format.Type));
 
-    private IEnumerable<CalculatingObject> WrittenIn(RowKey key, RowFormat? format, JsonNode? node) =>
-        format is null ? [] : CalculatingObject.WrittenIn(key, JsonPlace.AllOf(node, json.ContractOf(format.Type)));
+    private List<SkippedValue> WrittenIn(RowKey key, RowFormat format, byte[] row) =>
+        CalculatingObject.ValuesIn(key, JsonPlace.AllOf(json.Stored.Parse(row), json.ContractOf(format.Type)), Skips);
 
-    private List<CalculatingObject> StoredIn(RowKey key, RowFormat format)
+    private List<SkippedValue> StoredIn(RowKey key, RowFormat format)
     {
         if (before.Find(key) is not { } row)
         {
             return [];
         }
-        var history = TableHistory.Of(before, format, json);
-        var places = JsonPlace.AllOf(
-            format.Upgrade(json.Stored.Parse(row.Json)!, row.Upgrades), json.ContractOf(format.Type));
         // A value that is absent after a function was removed on purpose. Otherwise it can be an omitted 0.
         var mayOmit = format.Upgrades.Skip((int)row.Upgrades).All(static each => RowUpgrade.ShapeOf(each).From != null);
         try
         {
-            foreach (var place in places)
+            var values = SkippedIn(key, row, format, json, new RowWriters(TableHistory.Of(before, format, json), row));
+            foreach (var value in values.Where(each => each.Json is not null || (mayOmit && !each.HasSetter)))
             {
-                UnknownMembers.TakeFrom(place);
-                ChangedProperties.Adapt(place, new RowWriters(history, row));
+                value.IsShadowed = value.Differs && IsDoubtful(key, format, value.Owner.Place, ModelOf(value));
             }
-            return
-            [
-                .. CalculatingObject.StoredIn(key, places, (place, property) =>
-                    PropertyModel.Of(property, place.Contract).Role == PropertyRole.Calculated
-                    && history.LacksRole($"{place.Path}.{property.Name}", row)
-                    && (mayOmit || place.StoredNameOf(property) is not null)),
-            ];
+            return values;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
         {

@@ -3,9 +3,10 @@ namespace Synod.Contracts.Typed;
 /// <summary>The objects that a command has. It may change them in place, so each is written again.</summary>
 /// <param name="before">The state before the command.</param>
 /// <param name="json">Has the types.</param>
+/// <param name="schema">Has the indexes.</param>
 /// <param name="codec">Reads and writes the rows.</param>
 /// <param name="notesAll">Whether it also notes the objects before the first one with unknown properties.</param>
-internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool notesAll)
+internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, RowCodec codec, bool notesAll)
 {
     /// <summary>Null for a removed row.</summary>
     private readonly SortedDictionary<RowKey, Held?> _held = [];
@@ -32,10 +33,10 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
     public object? Load(RowKey key, RowFormat format, ReadValue read)
     {
         _held[key] = new Held(read.Value!, format, json.Write(read.Value, format.Type));
-        _read ??= read.Unknown is null ? null : new(json);
+        NoteIfShadowing(key, format, read.Unknown);
+        _read ??= read.Unknown is null or [] ? null : new(json);
         _read?.Note(key, format, read.Value, read.Unknown ?? []);
         _hasSkipped |= _read is null && !JsonPlace.IsExact(format.Type);
-        NoteIfCalculating(key, format);
         return read.Value;
     }
 
@@ -45,13 +46,14 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
     /// <param name="stored">The row before the command.</param>
     public void Set(RowKey key, object value, RowFormat format, Row? stored)
     {
-        if (stored is not null && Has(key) is null && codec.UnknownIn(key, stored, format) is [_, ..] unknown)
-        {
-            (_read ??= new(json)).Note(key, format, null, unknown);
-        }
         if (stored is not null && Has(key) is null)
         {
-            NoteIfCalculating(key, format);
+            var unknown = codec.UnknownIn(key, stored, format);
+            NoteIfShadowing(key, format, unknown);
+            if (unknown.Count > 0)
+            {
+                (_read ??= new(json)).Note(key, format, null, unknown);
+            }
         }
         _held[key] = new Held(value, format, null);
         _unlisted.Add(key);
@@ -104,11 +106,11 @@ internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, bool
         return changes;
     }
 
-    private void NoteIfCalculating(RowKey key, RowFormat format)
+    private void NoteIfShadowing(RowKey key, RowFormat format, List<UnknownMembers>? unknown)
     {
-        if (Array.Exists(json.Shapes.Of(format.Type), static value => value.Role == PropertyRole.Calculated))
+        if (json.Shapes.SkipsProperties(format.Type))
         {
-            (_earlier ??= new(_before, json, codec)).Note(key, format);
+            (_earlier ??= new(_before, json, schema, codec)).Note(key, format, unknown);
         }
     }
 

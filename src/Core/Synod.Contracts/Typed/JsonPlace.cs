@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -15,6 +16,8 @@ namespace Synod.Contracts.Typed;
 /// </param>
 internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeInfo Contract, string Path)
 {
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> s_tolerant = [];
+
     /// <summary>False if the part refers to another one.</summary>
     public bool CanBeReadAlone => Contract.Options.ReferenceHandler != ReferenceHandler.Preserve
         || !Node.ToJsonString().Contains("\"$ref\"", StringComparison.Ordinal);
@@ -22,7 +25,9 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
     /// <summary>Whether its property has a format for numbers, which its own contract cannot read.</summary>
     public bool HasOwnNumbers { get; private init; }
 
-    private JsonPlace? Outer { get; init; }
+    public JsonPlace? Outer { get; private init; }
+
+    public JsonPlace Root => Outer?.Root ?? this;
 
     /// <summary>Lists the parts of a value, inner ones first, except those of exact types.</summary>
     public static List<JsonPlace> AllOf(JsonNode? value, JsonTypeInfo contract) =>
@@ -53,6 +58,43 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
 
     public JsonNode? Rewrite() => JsonSerializer.SerializeToNode(Read(), Declared);
 
+    /// <summary>Rewrites JSON of this type that can have unknown properties, or lack parameters.</summary>
+    public JsonNode RewriteKnown(JsonNode json)
+    {
+        var contract = s_tolerant.GetValue(Declared.Options, Tolerant).GetTypeInfo(Declared.Type);
+        return JsonSerializer.SerializeToNode(json.Deserialize(contract), contract)!;
+    }
+
+    /// <summary>Whether this object would be the same with other JSON for a property, or for null without it.</summary>
+    public bool ReadsAlikeWith(string name, string? json)
+    {
+        var other = Node.DeepClone().AsObject();
+        Set(other, name, json);
+        try
+        {
+            return JsonNode.DeepEquals(RewriteKnown(Node), RewriteKnown(other));
+        }
+#pragma warning disable CA1031 // A constructor or an accessor that throws has looked at the value.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Gives a property its JSON. Null removes the property.</summary>
+    public static void Set(JsonObject members, string name, string? json)
+    {
+        if (json is null)
+        {
+            members.Remove(name);
+        }
+        else
+        {
+            members[name] = JsonNode.Parse(json);
+        }
+    }
+
     /// <summary>The name under which this object has a property; null if it lacks the property.</summary>
     public string? StoredNameOf(JsonPropertyInfo property) =>
         Node.AsObject().ContainsKey(property.Name) ? property.Name
@@ -63,6 +105,17 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
     /// <summary>A converter of the application defines the meaning of its JSON itself.</summary>
     public static bool IsBuiltIn(JsonConverter? converter) =>
         converter is null || converter.GetType().Assembly == typeof(JsonConverter).Assembly;
+
+    private static JsonSerializerOptions Tolerant(JsonSerializerOptions options)
+    {
+        JsonSerializerOptions tolerant = new(options)
+        {
+            UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
+            RespectRequiredConstructorParameters = false,
+        };
+        tolerant.MakeReadOnly(); // Otherwise they would create a contract at each call.
+        return tolerant;
+    }
 
     private static void Add(
         List<JsonPlace> all, Part part, JsonSerializerOptions options, Func<Type, bool> isWanted, JsonPlace? outer)
@@ -98,7 +151,7 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
         if (Contract.Kind == JsonTypeInfoKind.Object && Node is JsonObject)
         {
             return from property in Contract.Properties
-                   where isWanted(property.PropertyType)
+                   where isWanted(property.PropertyType) && property is not { Get: null, Set: null }
                    where !property.IsExtensionData && IsRead(property, Contract) && IsBuiltIn(property.CustomConverter)
                    let name = StoredNameOf(property)
                    where name is not null

@@ -17,7 +17,7 @@ internal sealed class WrittenObject(RowKey key, JsonPart part)
 /// <summary>
 /// Gives the <see cref="UnknownMembers"/> that one command has read to the objects that it writes. The heir of an
 /// object is that instance wherever it has moved; or the object in its place; or, if it is gone, its only copy by
-/// <c>with</c>. The command fails if an heir is uncertain. See docs/decisions/0082.
+/// <c>with</c>. The command fails if an heir is uncertain. See docs/decisions/0073.
 /// </summary>
 internal sealed class KeptMembers
 {

@@ -45,7 +45,9 @@ internal sealed class PropertyModel
         _condition = property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
             is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition;
         Setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
+        HasField = IsInField(property);
         Role = FindRole();
+        IsDerived = Role == PropertyRole.Stored && !HasField && !IsRequired && WritesAllFields(owner);
     }
 
     public JsonPropertyInfo Property { get; }
@@ -53,6 +55,15 @@ internal sealed class PropertyModel
     public JsonTypeInfo Owner { get; }
 
     public PropertyRole Role { get; }
+
+    public bool HasField { get; }
+
+    /// <summary>Whether it has a setter, although its value can only come from other stored properties.</summary>
+    public bool IsDerived { get; }
+
+    public bool IsCalculated => IsDerived || Role == PropertyRole.Calculated;
+
+    public bool IsSkipped => IsCalculated || Role == PropertyRole.Ignored;
 
     /// <summary>Trimming keeps it, because the generated context asks for the property by its name.</summary>
     public MethodInfo? Setter { get; }
@@ -107,6 +118,14 @@ internal sealed class PropertyModel
         Setter!.Invoke(target, BindingFlags.DoNotWrapExceptions, null, [value], null);
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
+    private static bool IsInField(JsonPropertyInfo property) =>
+        property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(each => StateJson.Stores(property, each));
+
+    /// <summary>False if no field is visible, because trimming can hide them.</summary>
+    private static bool WritesAllFields(JsonTypeInfo owner) =>
+        owner.Properties.Where(IsInField).ToList() is [_, ..] withField
+        && withField.TrueForAll(static each => each.Get is not null);
+
     private PropertyRole FindRole()
     {
         if (_condition == JsonIgnoreCondition.Always)
@@ -122,8 +141,6 @@ internal sealed class PropertyModel
         {
             return PropertyRole.Stored;
         }
-        return Property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(each => StateJson.Stores(Property, each))
-            ? PropertyRole.GetOnly
-            : PropertyRole.Calculated;
+        return HasField ? PropertyRole.GetOnly : PropertyRole.Calculated;
     }
 }

@@ -34,14 +34,21 @@ internal interface IWriters
 /// <summary>The writers of a row, by the shapes that are stored for its table.</summary>
 internal sealed class RowWriters(TableHistory history, Row row) : IWriters
 {
-    public bool AreDescribed => row.Stamp >= history.DescribedSince;
+    /// <summary>A row without a stamp is of the running transaction, or of an import.</summary>
+    public bool AreDescribed => row.Stamp == 0 || row.Stamp >= history.DescribedSince;
 
     public bool AreAmbiguous => history.IsAmbiguous;
 
     public bool HaveBoth(string unknown, string absent) =>
         history.Shapes.Any(shape => shape.Find(unknown) is not null && shape.Find(absent) is not null);
 
-    public bool Store(string path) => history.At(path, row).Any(static value => value.IsStored);
+    /// <summary>The shapes of 0.3.0 count only if they agree, because that release lets a role change.</summary>
+    public bool Store(string path)
+    {
+        var hasRole = history.At(path, row).ToLookup(static value => value.Role != PropertyRole.Unknown);
+        return hasRole[true].Any(static value => value.IsData)
+            || (hasRole.Contains(false) && hasRole[false].All(static value => value.IsData));
+    }
 
     public bool Omit(string path) => history.HasOmissions
         && history.At(path, row).Any(static value => value is { IsStored: true, IsOmitted: true });

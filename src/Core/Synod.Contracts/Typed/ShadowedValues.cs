@@ -1,84 +1,157 @@
 namespace Synod.Contracts.Typed;
 
 /// <summary>
-/// A stored value is shadowed if its property now calculates another one. It can be an amount, or only yesterday's
-/// <c>IsOverdue</c>. If nothing tells which, a change writes the stored value back. See docs/decisions/0109.
+/// A stored value is shadowed if its type now ignores it, or calculates another one. It can be an amount, or only
+/// yesterday's <c>IsOverdue</c>. A change writes it back into an equal object, or one that is updated under its key.
+/// Any other possible heir gets an <see cref="UncertainMark"/>. See docs/decisions/0115.
 /// </summary>
-/// <param name="stored">The objects of the changed rows, as they were.</param>
-/// <param name="written">The objects of the changed rows, as they are now.</param>
-internal sealed class ShadowedValues(List<CalculatingObject> stored, List<CalculatingObject> written)
+internal sealed class ShadowedValues
 {
-    private readonly List<CalculatingObject> _withoutHeir = [.. stored];
-    private readonly List<CalculatingObject> _withoutOrigin = [.. written];
+    /// <summary>The stored values of one property that have no heir so far.</summary>
+    private readonly List<SkippedValue> _origins;
 
-    /// <summary>Puts each shadowed value into the object that its own one has become.</summary>
-    /// <param name="unchanged">Further objects, which a written one can be a copy of.</param>
+    /// <summary>Its written values that have no origin so far.</summary>
+    private readonly List<SkippedValue> _heirs;
+
+    private readonly Func<string, Exception> _refusal;
+
+    private ShadowedValues(List<SkippedValue> origins, List<SkippedValue> heirs, Func<string, Exception> refusal)
+    {
+        _origins = origins;
+        _heirs = heirs;
+        _refusal = refusal;
+    }
+
+    /// <param name="stored">The values of the changed rows, as they were.</param>
+    /// <param name="written">Those of the new rows. They get the shadowed values.</param>
+    /// <param name="unchanged">Those of further rows, which a written object can be a copy of.</param>
     /// <param name="refusal">Makes the exception for a reason.</param>
-    /// <returns>The written objects that have got a value, by their rows.</returns>
-    public ILookup<object, CalculatingObject> Keep(
-        IEnumerable<CalculatingObject> unchanged, Func<string, Exception> refusal)
+    public static void Keep(
+        IEnumerable<SkippedValue> stored, IEnumerable<SkippedValue> written, IEnumerable<SkippedValue> unchanged,
+        Func<string, Exception> refusal)
     {
-        PairBy(static each => (each.Place, each.Content));
-        if (FindUncertainTwin() is { } twin)
+        var origins = stored.ToLookup(PropertyOf);
+        var others = unchanged.ToLookup(PropertyOf);
+        foreach (var heirs in written.GroupBy(PropertyOf))
         {
-            throw refusal(
-                $"{twin.Place.Path} differs from another item of its list only in the stored {twin.ShadowedName}, "
-                + $"which {twin.Place.Type.Name} now calculates. The change could confuse the two.");
+            var values = new ShadowedValues([.. origins[heirs.Key]], [.. heirs], refusal);
+            values.PairUnchanged();
+            values.PairUpdated();
+            values.PairMoved();
+            values.SettleRest(origins[heirs.Key].Concat(others[heirs.Key]));
         }
-        PairBy(static each => (each.Place.Row, each.Content));
-        PairBy(static each => each.Content);
-        // An index in a list says little, because a removal shifts the later items.
-        Pair(MatchesBy(static each => each.Place).Where(static pair => !pair.Origin.IsInList));
-        PairSimilar();
-        PairBy(static each => each.Place);
-        var originals = stored.Concat(unchanged).ToLookup(static each => each.Content);
-        _withoutOrigin.ForEach(copy => originals[copy.Content].FirstOrDefault()?.PassTo(copy));
-        return written.Where(static each => each.ShadowedName is not null).ToLookup(static each => each.Place.Row);
+
+        static (Type, string) PropertyOf(SkippedValue value) => (value.Property.DeclaringType, value.Property.Name);
     }
 
-    /// <summary>Equal items of a list are told apart only by their places.</summary>
-    private CalculatingObject? FindUncertainTwin()
+    /// <summary>Whether an heir gets the same from each of them.</summary>
+    private static bool Agree(IEnumerable<SkippedValue> origins) =>
+        origins.DistinctBy(static each => (each.IsShadowed, each.IsShadowed ? each.Json : null)).Count() == 1;
+
+    private static void Pass(SkippedValue origin, SkippedValue heir)
     {
-        var twins = stored.Where(static each => each.IsInList)
-            .ToLookup(static each => (each.Place.Row, each.Content));
-        var remaining = written.ToLookup(static each => each.Content);
-        return _withoutHeir.Where(each => each.IsInList && remaining.Contains(each.Content))
-            .Select(each => twins[(each.Place.Row, each.Content)]).Distinct()
-            .FirstOrDefault(static equal => !equal.All(equal.First().ShadowsLike))
-            ?.First(static each => each.ShadowedName is not null);
+        if (heir.CanTake(origin))
+        {
+            heir.Keep(origin.Json);
+        }
     }
 
-    private void PairBy<TKey>(Func<CalculatingObject, TKey> keyOf) => Pair(MatchesBy(keyOf));
-
-    private IEnumerable<(CalculatingObject Origin, CalculatingObject Heir)> MatchesBy<TKey>(
-        Func<CalculatingObject, TKey> keyOf)
+    /// <summary>Equal items of a list are told apart only while all of them stay in their places.</summary>
+    private void PairUnchanged()
     {
-        var heirs = _withoutOrigin.ToLookup(keyOf);
-        return _withoutHeir.GroupBy(keyOf).SelectMany(origins => origins.Zip(heirs[origins.Key]));
+        var heirs = _heirs.ToLookup(KeyOf);
+        Pair(
+            from origin in _origins
+            let owner = origin.Owner
+            group origin by (owner.Row, owner.Item ?? owner.Address.Path, owner.Content) into twins
+            where Agree(twins) || twins.All(twin => heirs.Contains(KeyOf(twin)))
+            from twin in twins
+            from heir in heirs[KeyOf(twin)]
+            select (twin, heir));
+
+        static object KeyOf(SkippedValue value) => (value.Owner.Address, value.Owner.Item, value.Owner.Content);
     }
 
-    /// <summary>An object that has moved and changed keeps half of its values, and is the only one with some.</summary>
-    private void PairSimilar()
+    /// <summary>
+    /// A key identifies a row, as in an UPDATE in SQL. A path without an index identifies the only changed object of a
+    /// row. Neither holds if the new object can have moved there.
+    /// </summary>
+    private void PairUpdated()
     {
-        var holders = _withoutOrigin.SelectMany(static heir => heir.Values, static (heir, value) => (heir, value))
-            .ToLookup(static each => each.value, static each => each.heir);
-        var pairs =
-            from origin in _withoutHeir
-            from value in origin.Values
-            where holders[value].Count() == 1
-            let heir = holders[value].Single()
-            let shared = origin.Values.Count(heir.Values.Contains)
-            where 2 * shared >= origin.Values.Count
-            orderby shared descending
-            select (origin, heir);
-        Pair(pairs.DistinctBy(static pair => pair.origin).DistinctBy(static pair => pair.heir));
+        var origins = _origins.ToLookup(static each => each.Owner.Row);
+        var heirs = _heirs.ToLookup(static each => each.Owner.Row);
+        var heirsAt = _heirs.ToLookup(static each => each.Owner.Address);
+        var contents = _origins.ToLookup(static each => each.Owner.Content);
+        Pair(
+            from origin in _origins
+            let owner = origin.Owner
+            let isOnly = origins[owner.Row].Count() == 1 && heirs[owner.Row].Count() == 1
+            where owner.Place.Outer is null || (owner.Item is null && isOnly)
+            from heir in heirsAt[owner.Address]
+            where !contents.Contains(heir.Owner.Content)
+            select (origin, heir));
     }
 
-    private void Pair(IEnumerable<(CalculatingObject Origin, CalculatingObject Heir)> found)
+    /// <summary>An object that takes the key of another one can also be an update of that.</summary>
+    private void PairMoved()
+    {
+        var taken = _origins.Where(static each => each.Owner.Item is null).ToLookup(static each => each.Owner.Address);
+        PairEqual(static owner => (owner.Row, owner.Item, owner.Content));
+        PairEqual(static owner => owner.Content);
+
+        void PairEqual(Func<CalculatingObject, object> keyOf)
+        {
+            var heirs = _heirs.Where(each => !taken.Contains(each.Owner.Address)).ToLookup(each => keyOf(each.Owner));
+            var origins = _origins.GroupBy(each => keyOf(each.Owner)).Where(Agree);
+            Pair(origins.SelectMany(equal => equal.Zip(heirs[equal.Key])));
+        }
+    }
+
+    /// <summary>If no shadowed value is left, each remaining object is new, or an equal copy.</summary>
+    private void SettleRest(IEnumerable<SkippedValue> originals)
+    {
+        if (_origins.Exists(static each => each.IsShadowed))
+        {
+            Mark(_origins, _heirs);
+            return;
+        }
+        var byContent = originals.ToLookup(static each => each.Owner.Content);
+        foreach (var copies in _heirs.GroupBy(static each => each.Owner.Content))
+        {
+            List<SkippedValue> sources = [.. byContent[copies.Key]];
+            if (Agree(sources))
+            {
+                copies.ToList().ForEach(copy => Pass(sources[0], copy));
+            }
+            else if (sources.Count > 0)
+            {
+                Mark(sources, [.. copies]);
+            }
+        }
+    }
+
+    /// <summary>The marks have the values in their order, and the last mark has all that remain.</summary>
+    private void Mark(List<SkippedValue> origins, List<SkippedValue> heirs)
+    {
+        foreach (var (index, heir) in heirs.Index())
+        {
+            if (!heir.HasSetter)
+            {
+                heir.Keep(UncertainMark.Of(origins.Skip(index).Take(index == heirs.Count - 1 ? origins.Count : 1)));
+            }
+            else if (origins.Exists(heir.CanTake))
+            {
+                // A setter could not read a mark.
+                throw _refusal($"It is not certain which stored value belongs to {heir}, whose setter discards it.");
+            }
+        }
+    }
+
+    private void Pair(IEnumerable<(SkippedValue Origin, SkippedValue Heir)> found)
     {
         var pairs = found.ToList();
-        pairs.ForEach(static pair => pair.Origin.PassTo(pair.Heir));
-        _withoutHeir.RemoveAll(pairs.ToLookup(static pair => pair.Origin).Contains);
-        _withoutOrigin.RemoveAll(pairs.ToLookup(static pair => pair.Heir).Contains);
+        pairs.ForEach(static pair => Pass(pair.Origin, pair.Heir));
+        _origins.RemoveAll(pairs.ToLookup(static pair => pair.Origin).Contains);
+        _heirs.RemoveAll(pairs.ToLookup(static pair => pair.Heir).Contains);
     }
 }

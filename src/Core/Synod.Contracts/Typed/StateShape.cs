@@ -49,8 +49,9 @@ public sealed class StateShape
         var doubts =
             from own in _tables
             join same in other._tables on own.Name equals same.Name
-            from doubt in own.DoubtsAbout(same).Union(same.DoubtsAbout(own))
-            select doubt;
+            where own.HasRoles && same.HasRoles // A test with a file of the release 0.3.0 must still pass.
+            where Math.Max(own.Values.Length, same.Values.Length) >= TypeShapes.PathsMax
+            select $"{own.Name}: its type has too many paths for a comparison; test it with TestState.StartBeside";
         return [.. Compare(other), .. doubts];
     }
 

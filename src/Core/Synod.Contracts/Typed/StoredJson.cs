@@ -161,8 +161,6 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
         }
         seen.Add(type);
         return type.IsEnum || (context.GetTypeInfo(type) is { } contract
-            && contract.Properties.Select(static property => property.PropertyType).Append(contract.ElementType)
-                .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [])
-                .Any(inner => inner is not null && FindsEnum(inner, seen)));
+            && TypeShapes.InnerTypesOf(contract).Any(inner => FindsEnum(inner, seen)));
     }
 }

@@ -35,7 +35,7 @@ internal sealed class TableHistory
                select (stored, same),
         ];
         HasOmissions = pairs.Exists(static pair => pair.Stored.IsOmitted);
-        HasDroppedSetters = pairs.Exists(static pair => pair.Stored.IsStored && !pair.Own.IsStored);
+        HasDroppedSetters = pairs.Exists(static pair => pair.Stored.IsData && !pair.Own.IsData);
         IsAmbiguous = pairs.Exists(
             static pair => pair.Stored.OmitsOtherZeroThan(pair.Own) || pair.Stored.HasOtherEnumThan(pair.Own));
     }

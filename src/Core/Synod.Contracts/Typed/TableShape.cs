@@ -61,22 +61,6 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
         return conflicts.Select(conflict => $"{Name}: {conflict}");
     }
 
-    /// <summary>What the other shape does not show, so that a conflict can be neither found nor excluded.</summary>
-    public IEnumerable<string> DoubtsAbout(TableShape other)
-    {
-        if (other.Values.Length >= TypeShapes.PathsMax)
-        {
-            yield return $"{Name}: its type has too many paths for a comparison; test it with TestState.StartBeside";
-        }
-        var renamed = other.WithNamesOf(Upgrades);
-        if (HasRoles && !other.HasRoles
-            && Array.Find(Values, own => !own.IsStored && renamed.Find(own.Path) is { IsStored: false }) is { } value)
-        {
-            yield return $"{Name}: a shape of Synod 0.3.0 does not say whether {value.Path} is stored; "
-                + "save the shape of that version again with this release of Synod";
-        }
-    }
-
     /// <summary>This shape without the members that it adds to the enums of another version.</summary>
     public TableShape WithoutNewMembers(TableShape other)
     {
@@ -96,6 +80,8 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
     private static string ParentOf(ValueShape value) => value.Path[..Math.Max(0, value.Path.LastIndexOf(
         value.Type == ValueShape.Subtype ? '(' : value.Path.EndsWith(']') ? '[' : '.'))];
 
+    private bool InheritsRole(ValueShape value) => HasRoles && Find(ParentOf(value)) is { IsStored: false };
+
     private TableShape With(UpgradeShape rename) => this with
     {
         Values = Array.ConvertAll(Values, value => value.IsWithin($"$.{rename.From}")
@@ -107,7 +93,8 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
     {
         foreach (var value in Values)
         {
-            if (other.Find(value.Path) is { } same && value.ConflictWith(same) is { } conflict)
+            if (other.Find(value.Path) is { } same
+                && value.ConflictWith(same, InheritsRole(value) || other.InheritsRole(same)) is { } conflict)
             {
                 yield return conflict;
             }

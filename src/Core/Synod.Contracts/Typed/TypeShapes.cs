@@ -18,6 +18,9 @@ internal sealed class TypeShapes(JsonSerializerContext context)
 
     public uint ChecksumOf(Type type) => Describe(type).Checksum;
 
+    /// <summary>Whether the type, or one inside it, calculates or ignores a property.</summary>
+    public bool SkipsProperties(Type type) => Describe(type).SkipsProperties;
+
     /// <summary>The checksum that the release 0.3.0 has for the type. Kept answers name their command by it.</summary>
     public uint OutlineChecksumOf(Type type) => Describe(type).OutlineChecksum;
 
@@ -37,6 +40,12 @@ internal sealed class TypeShapes(JsonSerializerContext context)
         "Stack" or "ConcurrentStack" or "ImmutableStack" or "IImmutableStack" => "stack",
         _ => OrderOf(collection!.BaseType),
     };
+
+    /// <summary>The types of its properties, items and subtypes.</summary>
+    public static IEnumerable<Type> InnerTypesOf(JsonTypeInfo contract) =>
+        contract.Properties.Select(static property => property.PropertyType).Append(contract.ElementType)
+            .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [])
+            .OfType<Type>();
 
     private static uint ChecksumOf(IEnumerable<ValueShape> values) => Crc32C.Of(ShapeJson.RowOf(values.ToArray()).Json);
 
@@ -78,7 +87,19 @@ internal sealed class TypeShapes(JsonSerializerContext context)
     {
         List<ValueShape> values = [];
         Add(values, new("$", PropertyRole.Stored, context.Options.NumberHandling, []), type, null);
-        return new([.. values], ChecksumOf(values), ChecksumOf(OutlineOf(values)));
+        return new([.. values], ChecksumOf(values), ChecksumOf(OutlineOf(values)), Skips(type, []));
+    }
+
+    private bool Skips(Type type, List<Type> seen)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (seen.Contains(type) || context.GetTypeInfo(type) is not { } contract)
+        {
+            return false;
+        }
+        seen.Add(type);
+        return PropertyModel.AllOf(contract).Any(static model => model.IsSkipped)
+            || InnerTypesOf(contract).Any(inner => Skips(inner, seen));
     }
 
     private void Add(List<ValueShape> all, Position at, Type type, PropertyModel? model)
@@ -101,7 +122,7 @@ internal sealed class TypeShapes(JsonSerializerContext context)
         all.Add(new(
             at.Path, plain == type ? kind : kind + "?", model?.IsRequired == true,
             plain.IsEnum ? MembersOf(plain) : null, at.Role, model?.Absent.Kind ?? Absence.Zero,
-            model?.MayBeOmitted == true, plain != type || !type.IsValueType, detail));
+            model?.MayBeOmitted == true, plain != type || !type.IsValueType, detail, model?.IsDerived == true));
         if (contract is not null && depth < 0)
         {
             AddParts(all, at with { Outer = [.. at.Outer, plain] }, contract);
@@ -135,5 +156,5 @@ internal sealed class TypeShapes(JsonSerializerContext context)
     /// <summary>A path, with what it has from the properties and types around it.</summary>
     private sealed record Position(string Path, PropertyRole Role, JsonNumberHandling Numbers, Type[] Outer);
 
-    private sealed record Described(ValueShape[] Values, uint Checksum, uint OutlineChecksum);
+    private sealed record Described(ValueShape[] Values, uint Checksum, uint OutlineChecksum, bool SkipsProperties);
 }

@@ -19,7 +19,7 @@ internal sealed class UnitOfWork
     {
         (_rows, _machine) = (rows, machine);
         _codec = new(rows, machine.Json, isReadOnly ? null : Depend);
-        _held = isReadOnly ? null : new(rows, machine.Json, _codec, notesAll);
+        _held = isReadOnly ? null : new(rows, machine.Json, machine.Schema, _codec, notesAll);
     }
 
     /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>

@@ -40,6 +40,14 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
         return members.Count == 0 ? null : new(place, members);
     }
 
+    public void PutBack()
+    {
+        foreach (var (name, value) in Members)
+        {
+            Place.Node[name] = value?.DeepClone();
+        }
+    }
+
     /// <summary>
     /// An object with an unknown property that also lacks a known one looks like a rename. The new name would get its
     /// default in place of the stored value. Call this before defaults are added.

@@ -12,10 +12,11 @@ namespace Synod.Contracts.Typed;
 /// <param name="IsOmitted">Whether null or 0 is left out.</param>
 /// <param name="CanBeNull">Whether an omitted value is null, and not 0.</param>
 /// <param name="Detail">What else two versions must agree on, such as the type of a dictionary's keys.</param>
+/// <param name="IsDerived">See <see cref="PropertyModel.IsDerived"/>.</param>
 internal sealed record ValueShape(
     string Path, string Type, bool IsRequired = false, string[]? Members = null,
     PropertyRole Role = PropertyRole.Unknown, Absence Absent = Absence.Zero, bool IsOmitted = false,
-    bool CanBeNull = false, string? Detail = null)
+    bool CanBeNull = false, string? Detail = null, bool IsDerived = false)
 {
     public const string Object = "object";
     public const string List = "list";
@@ -34,18 +35,28 @@ internal sealed record ValueShape(
     [JsonIgnore]
     public bool IsStored => Role == PropertyRole.Stored || (Role == PropertyRole.Unknown && IsRequired);
 
+    [JsonIgnore]
+    public bool IsCalculated => IsDerived || Role == PropertyRole.Calculated;
+
+    /// <summary>Whether its value is certain to be more than the result of a calculation.</summary>
+    [JsonIgnore]
+    public bool IsData => IsStored && !IsDerived;
+
     public bool IsWithin(string path) =>
         Path.StartsWith(path, StringComparison.Ordinal) && Path[path.Length..] is "" or ['.' or '[' or '(', ..];
 
     /// <summary>Why two versions that both have this place cannot share it; null if they can.</summary>
-    public string? ConflictWith(ValueShape other)
+    /// <param name="other">The place in the other version.</param>
+    /// <param name="isRoleInherited">Whether one of them lies inside a property that is not stored.</param>
+    public string? ConflictWith(ValueShape other, bool isRoleInherited)
     {
         var haveRoles = Role != PropertyRole.Unknown && other.Role != PropertyRole.Unknown;
         if (Type != other.Type || !HasMembersOf(other) || (haveRoles && Detail != other.Detail))
         {
             return $"{Path} is {Describe()} in one version, and {other.Describe()} in the other";
         }
-        if (DescribeRole() is { } role && other.DescribeRole() is { } otherRole && role != otherRole)
+        if (!isRoleInherited && DescribeRole() is { } role && other.DescribeRole() is { } otherRole
+            && role != otherRole)
         {
             return $"{Path} is {role} in one version, and {otherRole} in the other";
         }

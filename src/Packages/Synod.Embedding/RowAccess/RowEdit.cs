@@ -137,14 +137,12 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
     /// <summary>A line does not say whether its writer has stored or calculated a value.</summary>
     private void RefuseShadowedValues(StateJson json, RowFormat format)
     {
-        var objects = CalculatingObject.StoredIn(
-            _key, JsonPlace.AllOf(Upgraded(json, format), json.ContractOf(format.Type)),
-            static (place, property) => place.StoredNameOf(property) is not null);
-        if (objects.FirstOrDefault(static each => each.ShadowedName is not null) is { } found)
+        var values = EarlierRows.SkippedIn(_key, new Row(Given, line.Format!.Value), format, json, writers: null);
+        if (values.Find(static each => each is { Json: not null, Differs: true }) is { } found)
         {
             throw new StateFormatException(
-                $"{found.Place.Type.Name} calculates another value for {found.Place.Path}.{found.ShadowedName}. Give "
-                + "the property a setter to keep the value, or remove it from the line.");
+                $"{found.Property.DeclaringType.Name} calculates another value for {found}. Give the property a "
+                + "setter to keep the value, or remove it from the line.");
         }
     }
 }

@@ -14,40 +14,50 @@ internal static class CalculatedStructs
     /// <exception cref="ObjectStoreException">A value cannot be kept.</exception>
     public static void KeepIn(List<(Tracked Object, byte[] Json, IReadOnlyList<Tracked> References)> changes)
     {
-        if (!changes.Exists(static change => change.Object.StoredReferences is { } read
-            && (read.HasOtherForm || read.Unread.Any())))
+        if (!changes.Exists(static change => change.Object.StoredReferences is { } read && MayShadow(read)))
         {
             return;
         }
-        var stored = changes.SelectMany(static change => StoredIn(change.Object)).ToList();
-        if (stored.TrueForAll(static each => each.ShadowedName is null))
+        Dictionary<Tracked, int> numbers = [];
+        List<SkippedValue> stored =
+        [
+            .. changes.Select(static change => change.Object).Where(static each => each.Stored is not null)
+                .SelectMany(each => StoredIn(each, each.Stored!, each.StoredReferences!, numbers)),
+        ];
+        if (!stored.Exists(static each => each.IsShadowed))
         {
             return;
         }
-        var nodes = changes.ConvertAll(static change => JsonNode.Parse(change.Json)!);
-        var written = changes.SelectMany(
-            (change, i) => CalculatingObject.WrittenIn(change.Object, StructsIn(change.Object, nodes[i])));
-        var heirs = new ShadowedValues(stored, [.. written]).Keep([], Refusal);
+        var written = changes.ConvertAll(
+            change => ForComparing(change.References, numbers).Use(() => ValuesIn(change.Object, change.Json)));
+        ShadowedValues.Keep(stored, written.SelectMany(static each => each), [], Refusal);
         for (var i = 0; i < changes.Count; i++)
         {
-            if (heirs.Contains(changes[i].Object))
+            if (written[i].Find(static each => each.IsShadowed)?.Owner.Place.Node.Root is { } json)
             {
-                changes[i] = changes[i] with { Json = ObjectJson.Replace(changes[i].Json, nodes[i]) };
+                changes[i] = changes[i] with { Json = ObjectJson.Replace(changes[i].Json, json) };
             }
         }
     }
 
-    private static List<CalculatingObject> StoredIn(Tracked changed)
-    {
-        if (changed is not { Stored: { } stored, StoredReferences: { } read })
+    /// <summary>Whether a record of an object has a shadowed value.</summary>
+    public static bool AreShadowedIn(Tracked owner, ObjectRecord record, ReferenceList read) =>
+        MayShadow(read) && StoredIn(owner, record, read, []).Exists(static each => each.IsShadowed);
+
+    private static bool MayShadow(ReferenceList read) => read.HasOtherForm || read.Unread.Any();
+
+    /// <summary>The parts are read again. Their unknown properties must not count as those of the record.</summary>
+    private static ReferenceList ForComparing(IEnumerable<Tracked> references, Dictionary<Tracked, int> numbers) =>
+        new(references, static each => each) { SharedNumbers = numbers };
+
+    private static List<SkippedValue> StoredIn(
+        Tracked owner, ObjectRecord record, ReferenceList read, Dictionary<Tracked, int> numbers) =>
+        ForComparing(read.All, numbers).Use(() =>
         {
-            return [];
-        }
-        var places = StructsIn(changed, JsonNode.Parse(stored.Json.Span));
-        // The parts are read again. Their unknown properties must not count as those of the record.
-        return new ReferenceList(read.All, static each => each)
-            .Use(() => CalculatingObject.StoredIn(changed, places, (at, each) => MayBeData(at, each, read)).ToList());
-    }
+            var values = ValuesIn(owner, record.Json.Span);
+            values.ForEach(each => each.IsShadowed = MayBeData(each.Owner.Place, each.Property, read) && each.Differs);
+            return values;
+        });
 
     /// <summary>The number of a reference differs at each write, so it can be neither compared nor kept.</summary>
     private static bool MayBeData(JsonPlace place, JsonPropertyInfo property, ReferenceList read)
@@ -56,7 +66,7 @@ internal static class CalculatedStructs
         {
             return false;
         }
-        if (!read.Unread.Any()
+        if (!read.Unread.Any() || UncertainMark.Is(place.Node[name])
             || TargetsOf(place.Node[name].Deserialize(property.PropertyType, property.Options)) is not [_, ..] stored)
         {
             return true;
@@ -75,17 +85,26 @@ internal static class CalculatedStructs
         }
     }
 
-    private static IEnumerable<JsonPlace> StructsIn(Tracked owner, JsonNode? json) =>
-        PartsOf(ObjectJson.ContractOf(owner.Value!.GetType()), json)
-            .Where(static place => place.Contract.Type.IsValueType);
+    private static List<SkippedValue> ValuesIn(Tracked owner, ReadOnlySpan<byte> record)
+    {
+        var type = ObjectJson.ContractOf(owner.Value!.GetType());
+        var json = JsonNode.Parse(record)!;
+        var values = CalculatingObject.ValuesIn(owner, ObjectJson.PartsOf(type, json), IsCalculated);
+        // A converter hides the values in the node of a map. Each is like a row with a key.
+        if (type.GenericTypeArguments is [_, { IsGenericType: true, GenericTypeArguments: [var item] } wrapper]
+            && wrapper.GetGenericTypeDefinition() == typeof(StoredValue<>))
+        {
+            foreach (var (key, value) in json["k"]!.AsArray().Zip(json["v"]!.AsArray()))
+            {
+                var entry = (owner, key!.ToJsonString());
+                values.AddRange(CalculatingObject.ValuesIn(entry, ObjectJson.PartsOf(item, value), IsCalculated));
+            }
+        }
+        return values;
+    }
 
-    /// <summary>Also the values of stored collections, which a converter hides.</summary>
-    private static IEnumerable<JsonPlace> PartsOf(Type type, JsonNode? json) =>
-        ObjectJson.PartsOf(type, json).SelectMany(static place =>
-            place is { Contract.ElementType: { IsGenericType: true } item, Node: JsonArray items }
-            && item.GetGenericTypeDefinition() == typeof(StoredValue<>)
-                ? items.SelectMany(value => PartsOf(item.GenericTypeArguments[0], value))
-                : [place]);
+    private static bool IsCalculated(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        owner.Type.IsValueType && property.Get is not null && !JsonPlace.IsRead(property, owner);
 
     private static ObjectStoreException Refusal(string reason) =>
         new($"{reason} Give the property a setter to keep its values, or [JsonIgnore] to remove them.");

@@ -62,6 +62,9 @@ internal sealed class ReferenceList(IEnumerable<Tracked> known, Func<Tracked, Tr
     /// <summary>Whether the values in collections are compared with their types while they are read.</summary>
     public bool ChecksTypes { get; init; }
 
+    /// <summary>If set, a reference is written as its number here, so that records can be compared.</summary>
+    public Dictionary<Tracked, int>? SharedNumbers { get; init; }
+
     /// <summary>Whether the class writes other JSON than the record that was read with this list.</summary>
     public bool HasOtherForm { get; set; }
 
@@ -100,6 +103,11 @@ internal sealed class ReferenceList(IEnumerable<Tracked> known, Func<Tracked, Tr
 
     public int Add(Tracked target)
     {
+        if (SharedNumbers is { } numbers)
+        {
+            numbers.TryAdd(target, numbers.Count);
+            return numbers[target];
+        }
         if (_free is not null && _free.TryDequeue(out var place))
         {
             _references[place] = adopt(target);

@@ -197,23 +197,27 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
                 foreach (var oid in conflict.Oids)
                 {
                     var theirs = await channel.LoadAsync(oid, newest, cancellationToken).ConfigureAwait(false);
-                    writes[writes.FindIndex(write => write.Oid == oid)] = Merge(Find(oid), theirs)
-                        ?? throw new ConflictException(conflict.Message);
+                    var at = writes.FindIndex(write => write.Oid == oid);
+                    writes[at] = Merge(Find(oid), writes[at], theirs) ?? throw new ConflictException(conflict.Message);
                 }
             }
         }
     }
 
-    private ObjectWrite? Merge(Tracked mine, StoredObject? theirs)
+    private ObjectWrite? Merge(Tracked mine, ObjectWrite write, StoredObject? theirs)
     {
         if (theirs is null)
         {
             return null;
         }
         var (old, _) = ReadLike(mine, mine.Stored!);
-        var (other, read) = ReadLike(mine, ObjectRecord.Read(theirs.Data));
-        // With unknown properties the transaction runs again, so that it keeps them or is refused.
-        if (read.Unknown.Any() || ((IMergeable)mine.Value!).Merge(old, other) is not { } merged)
+        var theirRecord = ObjectRecord.Read(theirs.Data);
+        var ownRecord = ObjectRecord.Read(write.Data);
+        var (other, read) = ReadLike(mine, theirRecord);
+        // With unknown or shadowed values the transaction runs again, so that it keeps them or is refused.
+        if (read.Unknown.Any() || CalculatedStructs.AreShadowedIn(mine, theirRecord, read)
+            || CalculatedStructs.AreShadowedIn(mine, ownRecord, ReadLike(mine, ownRecord).References)
+            || ((IMergeable)mine.Value!).Merge(old, other) is not { } merged)
         {
             return null;
         }

@@ -14,7 +14,7 @@ public sealed partial class BillingTests
         """[{"Path":"$","Type":"object"},{"Path":"$.Net","Type":"Decimal","IsRequired":true},"""
         + """{"Path":"$.Gross","Type":"Decimal"}]""";
 
-    internal const string ReleasedShape = $$"""{"Name":"bills","Upgrades":[],"Values":{{ReleasedValues}}}""";
+    private const string ReleasedShape = $$"""{"Name":"bills","Upgrades":[],"Values":{{ReleasedValues}}}""";
 
     private readonly TestState<Books<Bill>> _first = new();
 
@@ -71,13 +71,12 @@ public sealed partial class BillingTests
     }
 
     [Fact]
-    public void A_shape_of_the_release_is_doubtful_only_for_a_calculated_property()
+    public void A_shape_of_the_release_has_no_conflict_with_its_unchanged_program()
     {
         var released = StateShape.Parse($"[{ReleasedShape}]");
 
         Assert.Empty(StateShape.Of<Books<Bill>>().ConflictsWith(released));
-        Assert.Contains("save the shape", Assert.Single(StateShape.Of<Books<Calculating>>().ConflictsWith(released)));
-        Assert.Empty(StateShape.Of<Books<Calculating>>().CertainConflictsWith(released));
+        Assert.Empty(StateShape.Of<Books<Calculating>>().ConflictsWith(released));
         Assert.Equal(
             Crc32C.Of(RowOf(ReleasedValues).Json), new Books<Bill>().Json.Shapes.OutlineChecksumOf(typeof(Bill)));
     }

@@ -1,18 +1,14 @@
-using System.Text;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
-using Synod.Contracts;
 using Synod.Contracts.Typed;
 using static Synod.Embedding.Tests.Versions.BillingTests;
 
 namespace Synod.Embedding.Tests.Versions;
 
 /// <summary>A version that calculates a property meets rows that do not say whether it was stored.</summary>
-public sealed partial class ShadowedValueTests
+public sealed class ShadowedValueTests
 {
     private const string Stored = """{"Net":100,"Gross":107}""";
 
-    private readonly UntypedState _replica = new();
+    private readonly SharedRows _rows = new();
 
     [Theory]
     [InlineData(Stored, 107, true)]
@@ -22,117 +18,96 @@ public sealed partial class ShadowedValueTests
     {
         if (hasShape)
         {
-            Put(RowKey.Shapes, "bills/0/0", ReleasedShape);
+            _rows.PutReleasedShapeOf<Books<Bill>>();
         }
-        Put("bills", "a", row);
+        _rows.Put("a", row);
 
-        Run<Books<Calculating>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 101 });
-        Run<Books<Calculating>>(static s => s.Bills["a"] = new(102));
-        Run<Books<Calculating>>(static s => s.Bills.Remove("a", out var bill) && s.Bills.TryAdd("b", bill));
-        Run<Books<Calculating>>(static s => (s.Bills["c"] = s.Bills["b"], s.Bills["d"] = new(200)));
-        Run<Books<Calculating>>(static s => s.Bills["d"] = new(300));
+        _rows.Run<Books<Calculating>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 101 });
+        _rows.Run<Books<Calculating>>(static s => s.Bills["a"] = new(102));
+        _rows.Run<Books<Calculating>>(static s => s.Bills.Remove("a", out var bill) && s.Bills.TryAdd("b", bill));
+        _rows.Run<Books<Calculating>>(static s => (s.Bills["c"] = s.Bills["b"], s.Bills["d"] = new(200)));
+        _rows.Run<Books<Calculating>>(static s => s.Bills["d"] = new(300));
 
-        Assert.Equal([new(102, gross), new(102, gross), new(300, 357)], View<Books<Bill>>().Bills.Values);
+        Assert.Equal([new(102, gross), new(102, gross), new(300, 357)], _rows.View<Books<Bill>>().Bills.Values);
     }
 
     [Fact]
     public void A_row_that_the_release_writes_during_the_deployment_keeps_its_amount()
     {
-        Run<Books<Calculating>>(static s => s.Bills["b"] = new(1));
-        Put(RowKey.Shapes, "bills/0/0", ReleasedShape);
-        Put("bills", "a", Stored);
+        _rows.Run<Books<Calculating>>(static s => s.Bills["b"] = new(1));
+        _rows.PutReleasedShapeOf<Books<Bill>>();
+        _rows.Put("a", Stored);
 
-        Run<Books<Calculating>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 101 });
+        _rows.Run<Books<Calculating>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 101 });
 
-        Assert.Equal(new(101, 107), View<Books<Bill>>().Bills["a"]);
+        Assert.Equal(new(101, 107), _rows.View<Books<Bill>>().Bills["a"]);
     }
 
     [Fact]
     public void A_new_value_repairs_a_refused_row()
     {
-        Put(RowKey.Shapes, "bills/0/0", ReleasedShape);
-        Run<Books<Bill>>(static s => s.Bills["a"] = new(100, 107));
+        _rows.PutReleasedShapeOf<Books<Bill>>();
+        _rows.Run<Books<Bill>>(static s => s.Bills["a"] = new(100, 107));
 
-        Run<Books<Calculating>>(static s => s.Bills["a"] = new(200));
+        _rows.Run<Books<Calculating>>(static s => s.Bills["a"] = new(200));
 
-        Assert.Equal(238, View<Books<Calculating>>().Bills["a"].Gross);
+        Assert.Equal(238, _rows.View<Books<Calculating>>().Bills["a"].Gross);
     }
 
     [Fact]
     public void An_upgrade_gives_up_the_amount()
     {
-        Put("bills", "a", Stored);
-        Run<RemovingBooks>(static s => s.Bills["a"] = new(200));
-        Assert.Equal(238, (decimal)JsonOf("a")["Gross"]!);
+        _rows.Put("a", Stored);
+        _rows.Run<RemovingBooks>(static s => s.Bills["a"] = new(200));
+        Assert.Equal(238, (decimal)_rows.JsonOf("a")["Gross"]!);
     }
 
     [Fact]
-    public void An_item_keeps_its_amount_when_it_moves_and_changes()
+    public void A_setter_that_discards_its_value_overwrites_no_amount()
     {
-        Put("bills", "a", """[{"Id":1,"Net":10,"Gross":1},{"Id":2,"Net":20,"Gross":2},{"Id":3,"Net":30,"Gross":3}]""");
+        _rows.Put("a", Stored);
 
-        Run<Orders>(static s => s.Bills["a"] = [s.Bills["a"][1] with { Net = 21 }, s.Bills["a"][2], new(4, 40)]);
+        _rows.Run<Books<Discarding>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 101 });
+        _rows.Run<Books<Discarding>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 102 });
 
-        Assert.Equal([2, 3, 80], JsonOf("a").AsArray().Select(static line => (int)line!["Gross"]!));
+        Assert.Equal(new(102, 107), _rows.View<Books<Bill>>().Bills["a"]);
     }
 
     [Fact]
-    public void Items_that_differ_only_in_their_amounts_are_not_confused()
+    public void An_index_gets_no_shadowed_value()
     {
-        Put("bills", "a", """[{"Id":1,"Net":10,"Gross":1},{"Id":1,"Net":10,"Gross":2}]""");
+        _rows.Put("a", Stored);
+        Assert.Throws<StateFormatException>(_rows.Start<IndexedBooks>);
+        Assert.Throws<StateFormatException>(() => _rows.Run<IndexedBooks>(static s => s.Bills["a"] = new(200)));
+    }
 
-        var refusal = Assert.Throws<StateFormatException>(
-            () => Run<Orders>(static s => s.Bills["a"] = s.Bills["a"][1..]));
+    [Fact]
+    public void A_row_that_becomes_like_another_does_not_get_its_amount()
+    {
+        _rows.Put("a", Stored);
+        _rows.Put("b", """{"Net":101,"Gross":108}""");
 
-        Assert.Contains("Give the property a setter", refusal.Message);
+        _rows.Run<Books<Calculating>>(static s => (s.Bills["a"] = new(101), s.Bills["b"] = new(102)));
+
+        var bills = _rows.View<Books<Bill>>().Bills;
+        Assert.Contains("[107]", Assert.Throws<StateFormatException>(() => bills["a"]).Message);
+        Assert.Equal(new(102, 108), bills["b"]);
     }
 
     [Fact]
     public void Two_first_writers_do_not_date_their_shape_after_a_row()
     {
-        Run<Books<Calculating>>(static s => s.Bills["old"] = new(1));
-        var late = Prepare<Books<Bill>>(static s => s.Bills["b"] = new(1, 1));
-        Run<Books<Bill>>(static s => s.Bills["a"] = new(100, 107));
+        _rows.Run<Books<Calculating>>(static s => s.Bills["old"] = new(1));
+        var late = _rows.Prepare<Books<Bill>>(static s => s.Bills["b"] = new(1, 1));
+        _rows.Run<Books<Bill>>(static s => s.Bills["a"] = new(100, 107));
 
-        Apply(late);
+        _rows.Apply(late);
 
-        Assert.Throws<StateFormatException>(() => View<Books<Calculating>>().Bills["a"]);
+        Assert.Throws<StateFormatException>(() => _rows.View<Books<Calculating>>().Bills["a"]);
     }
 
-    private JsonNode JsonOf(string key) => JsonNode.Parse(_replica.Rows.Find(new("bills", key))!.Json)!;
-
-    private T View<T>()
-        where T : TypedStateMachine, new() => (T)new T().ViewOf(_replica.Rows);
-
-    private void Put(string table, string key, string json) =>
-        Apply(new(1, 0) { Writes = { (new(table, key), new(Encoding.UTF8.GetBytes(json), 0)) } });
-
-    private void Run<T>(Func<T, object?> command)
-        where T : TypedStateMachine, new() => Apply(Prepare(command));
-
-    private Transaction Prepare<T>(Func<T, object?> command)
-        where T : TypedStateMachine, new()
+    private sealed class IndexedBooks : Books<Discarding>
     {
-        var machine = new T();
-        var builder = new TransactionBuilder(machine, _replica.Rows, 1, 0);
-        builder.TryAdd(new StoredCommand<T>(machine.Json, Act.On(command), null), out var attempt);
-        return attempt.Error is { } error ? throw error : builder.Transaction;
+        public TableIndex<Discarding> ByGross => Bills.Index(nameof(Discarding.Gross));
     }
-
-    private void Apply(Transaction transaction) =>
-        ((IStateMachine)_replica).Apply(default, transaction.ToBytes(), wantOutcome: false);
-
-    internal sealed class Orders() : TypedStateMachine(OrderLinesJson.Default)
-    {
-        public Table<Line[]> Bills => Table<Line[]>("bills");
-    }
-
-    internal sealed record Line(int Id, int Net)
-    {
-        public int Gross => 2 * Net;
-    }
-
-    [JsonSerializable(typeof(Act))]
-    [JsonSerializable(typeof(Line[]))]
-    internal sealed partial class OrderLinesJson : JsonSerializerContext;
 }

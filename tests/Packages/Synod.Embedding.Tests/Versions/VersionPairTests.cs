@@ -7,6 +7,7 @@ namespace Synod.Embedding.Tests.Versions;
 /// <summary>
 /// Without a conflict, each version reads and changes the rows of the other without a loss. With one, it may also fail.
 /// If the only conflict is a new member of an enum, only a row with that member may fail.
+/// A row of the release 0.3.0 keeps its values too, and a shape of that release fits its unchanged type.
 /// </summary>
 public sealed partial class VersionPairTests(ITestOutputHelper output)
 {
@@ -21,8 +22,17 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
         /// <summary>Whether a conflict remains if new members of enums are allowed, or the last row has one.</summary>
         bool MayRefuse { get; }
 
+        /// <summary>
+        /// The release 0.3.0 has not recorded omitted values, the order of lists, and the types of keys. So a change
+        /// of these converts its rows, as it does in that release.
+        /// </summary>
+        bool IsUnknownToRelease { get; }
+
         /// <exception cref="StateFormatException">A version refuses the row.</exception>
         void Exchange(Random random, Action<string> report);
+
+        /// <summary>The writer has used the release 0.3.0.</summary>
+        void ExchangeReleased(Random random, Action<string> report);
     }
 
     [Fact]
@@ -104,6 +114,21 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
                 Report($"no conflict, but {e.Message}");
             }
         }
+        for (var row = 0; row < 2 && !(conflicts.Count > 0 && pair.IsUnknownToRelease); row++)
+        {
+            try
+            {
+                pair.ExchangeReleased(random, violation => Report($"after 0.3.0, {violation}"));
+            }
+            catch (StateFormatException) when (conflicts.Count > 0)
+            {
+                _refused++;
+            }
+            catch (StateFormatException e)
+            {
+                Report($"after 0.3.0, no conflict, but {e.Message}");
+            }
+        }
 
         void Report(string violation) =>
             _violations.Add($"seed {seed}, {Namespaces().Replace($"{writer} to {reader}", "")}: {violation}");
@@ -131,6 +156,13 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
         public IReadOnlyList<string> Conflicts => StateShape.Of<Version<TReader>>()
             .ConflictsWith(StateShape.Parse(StateShape.Of<Version<TWriter>>().ToString()));
 
+        public bool IsUnknownToRelease => (
+            from old in new Version<TWriter>().Schema.Tables[0].Values
+            join next in new Version<TReader>().Schema.Tables[0].Values on old.Path equals next.Path
+            where old.OmitsOtherZeroThan(next) || (old.IsOmitted && next.Absent == Absence.Initial)
+                || (old.Detail != next.Detail && (next.Detail == "sorted set" || old.Detail == "keys of String"))
+            select old).Any();
+
         public void Exchange(Random random, Action<string> report)
         {
             var writer = new TestState<Version<TWriter>>();
@@ -148,7 +180,31 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
                 }
             }
             reader.Run(static state => state.All["a"].Edits++);
-            var back = writer.State.All["a"];
+            Compare(data, writer.State.All["a"], report);
+        }
+
+        public void ExchangeReleased(Random random, Action<string> report)
+        {
+            var saved = new StateShape([SharedRows.ReleasedShapeOf<Version<TWriter>>()]);
+            if (StateShape.Of<Version<TWriter>>().ConflictsWith(saved) is [var conflict, ..])
+            {
+                report(conflict);
+            }
+            var row = (TWriter)RandomTypes.ValueOf(typeof(TWriter), random)!;
+            var source = new SharedRows();
+            source.Run<Version<TWriter>>(state => state.All["a"] = row);
+            var rows = new SharedRows();
+            rows.PutReleasedShapeOf<Version<TWriter>>();
+            rows.Put("a", source.JsonOf("a").ToJsonString());
+            rows.Start<Version<TReader>>();
+
+            rows.Run<Version<TReader>>(static state => state.All["a"].Edits = 2);
+            rows.Run<Version<TReader>>(static state => state.All["a"].Edits--);
+            Compare([.. RandomTypes.DataOf<Storing>(row)], rows.View<Version<TWriter>>().All["a"], report);
+        }
+
+        private static void Compare(List<(string Path, string Text)> data, TWriter back, Action<string> report)
+        {
             if (back.Edits != 1 || !data.SequenceEqual(RandomTypes.DataOf<Storing>(back)))
             {
                 report($"{string.Concat(data)} has become {string.Concat(RandomTypes.DataOf<Storing>(back))}");
@@ -159,6 +215,6 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
     private sealed class Version<T>() : TypedStateMachine(AnyForms.Default)
         where T : Form
     {
-        public Table<T> All => Table<T>("rows");
+        public Table<T> All => Table<T>("bills");
     }
 }

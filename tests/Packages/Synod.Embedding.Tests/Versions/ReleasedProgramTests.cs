@@ -1,0 +1,121 @@
+using System.Text.Json.Serialization;
+using Synod.Contracts.Typed;
+using static Synod.Embedding.Tests.Versions.BillingTests;
+
+namespace Synod.Embedding.Tests.Versions;
+
+/// <summary>Programs that have worked with the release 0.3.0 go on with their rows.</summary>
+public sealed partial class ReleasedProgramTests
+{
+    private readonly SharedRows _rows = new();
+
+    [Fact]
+    public void A_row_with_an_ignored_value_can_be_copied()
+    {
+        Update<Bill, Ignoring>("""{"Net":100,"Gross":107}""");
+
+        _rows.Run<Ledger<Ignoring>>(static s => s.Bills["b"] = s.Bills["a"] with { Net = 1 });
+        _rows.Run<Ledger<Ignoring>>(static s => s.Bills["a"] = s.Bills["a"] with { Net = 2 });
+        _rows.Run<Ledger<Ignoring>>(static s => s.Bills["c"] = s.Bills["a"] with { Net = 3 });
+        _rows.Run<Ledger<Ignoring>>(static s => s.Bills["a"] = new(4));
+
+        Assert.Equal([new(4, 107), new(1), new(3)], _rows.View<Ledger<Bill>>().Bills.Values);
+    }
+
+    [Fact]
+    public void A_formula_may_change_although_the_property_was_once_required()
+    {
+        _rows.PutReleasedShapeOf<Ledger<RequiredBill>>();
+        Update<Calculating, Raised>("""{"Net":100,"Gross":119}""");
+        Assert.Equal(120, Read<Raised>().Gross);
+    }
+
+    [Fact]
+    public void A_property_with_an_empty_setter_may_depend_on_the_date()
+    {
+        _rows.Run<Ledger<Deadline>>(static s => s.Bills["a"] = new(1));
+        Deadline.Today = 2;
+        Assert.True(Read<Deadline>().IsOverdue);
+    }
+
+    [Fact]
+    public void A_setter_may_normalize_an_earlier_value()
+    {
+        Update<Contact, Contact>("""{"Code":"ann","Note":""}""");
+        _rows.Run<Ledger<Contact>>(static s => s.Bills["a"] = s.Bills["a"]);
+        Assert.Equal("""{"Code":"ANN","Note":null}""", _rows.JsonOf("a").ToJsonString());
+    }
+
+    [Fact]
+    public void An_earlier_value_of_a_second_view_does_not_undo_a_change()
+    {
+        Update<Money, Money>("""{"Cents":100,"Euros":1.001}""");
+        _rows.Run<Ledger<Money>>(static s => s.Bills["a"].Cents = 200);
+        Assert.Equal(200, Read<Money>().Cents);
+    }
+
+    [Fact]
+    public void A_setter_must_not_fill_its_field_in_place_of_the_stored_value()
+    {
+        Update<Bill, Overwriting>("""{"Net":100,"Gross":107}""");
+        Assert.Throws<StateFormatException>(Read<Overwriting>);
+    }
+
+    private void Update<TWriter, TReader>(string row)
+        where TWriter : notnull
+        where TReader : notnull
+    {
+        _rows.PutReleasedShapeOf<Ledger<TWriter>>();
+        _rows.Put("a", row);
+        _rows.Start<Ledger<TReader>>();
+    }
+
+    private T Read<T>()
+        where T : notnull => _rows.View<Ledger<T>>().Bills["a"];
+
+    internal sealed class Ledger<T>() : TypedStateMachine(ReleasedProgramJson.Default)
+        where T : notnull
+    {
+        public Table<T> Bills => Table<T>("bills");
+    }
+
+    internal sealed record RequiredBill(decimal Net, decimal Gross);
+
+    internal sealed record Deadline(int Day)
+    {
+        public static int Today { get; set; }
+
+        public bool IsOverdue { get => Day < Today; set => _ = value; }
+    }
+
+    internal sealed class Contact(string code)
+    {
+        public string Code { get; } = code.ToUpperInvariant();
+
+        public string? Note { get; set => field = value is "" ? null : value; }
+    }
+
+    internal sealed class Money
+    {
+        public int Cents { get; set; }
+
+        public decimal Euros { get => Cents / 100m; set => Cents = (int)(value * 100); }
+    }
+
+    internal sealed record Overwriting(decimal Net)
+    {
+        public decimal Gross { get; set => field = Net * 1.19m; }
+    }
+
+    [JsonSerializable(typeof(Act))]
+    [JsonSerializable(typeof(Bill))]
+    [JsonSerializable(typeof(RequiredBill))]
+    [JsonSerializable(typeof(Ignoring))]
+    [JsonSerializable(typeof(Calculating))]
+    [JsonSerializable(typeof(Raised))]
+    [JsonSerializable(typeof(Deadline))]
+    [JsonSerializable(typeof(Contact))]
+    [JsonSerializable(typeof(Money))]
+    [JsonSerializable(typeof(Overwriting))]
+    internal sealed partial class ReleasedProgramJson : JsonSerializerContext;
+}
