@@ -49,7 +49,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
     {
-        var isPredecessor = link.Kind == PeerEventKind.LinkUp && Predecessor.Has(link.FeatureLevel);
+        var isPredecessor = Predecessor.Opens(link);
         _predecessors.Remove(link.From);
         if (isPredecessor)
         {

@@ -1,4 +1,4 @@
-using Synod.Paxos.Registers;
+using Synod.Registers.Contents;
 
 namespace Synod.Registers.Storage;
 
@@ -8,7 +8,7 @@ namespace Synod.Registers.Storage;
 /// </summary>
 internal sealed class PatchRecords
 {
-    private bool _wasRefused;
+    private bool _wantsFormat;
 
     /// <summary>See <see cref="RegisterEnvironment.HasPatchFormat"/>.</summary>
     public Func<bool> AreAllowed { get; set; } = static () => false;
@@ -16,23 +16,28 @@ internal sealed class PatchRecords
     /// <summary>The bytes of all values that were recorded as patches since the start.</summary>
     public long ValueBytes { get; private set; }
 
-    public bool TryAdd(in Patch patch, int valueBytes)
+    /// <summary>
+    /// Takes the values before and after a patch. Only another payload calls for the format. Repairs, the maintenance
+    /// of S3 and some reads write an equal one, and they must not end the way back to the last release.
+    /// </summary>
+    public void Observe(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after) =>
+        _wantsFormat |= !AreAllowed() && !ContentHead.PayloadOf(before).SequenceEqual(ContentHead.PayloadOf(after));
+
+    public bool TryAdd(int valueBytes)
     {
         if (!AreAllowed())
         {
-            // A repair repeats an unchanged value. A restart alone must not end the way back to the last release.
-            _wasRefused |= !patch.Pieces.IsEmpty;
             return false;
         }
         ValueBytes += valueBytes;
         return true;
     }
 
-    /// <summary>Whether the patch of a change was refused since the last call.</summary>
-    public bool TakeRefusal()
+    /// <summary>Whether a patch has called for the format since the last call.</summary>
+    public bool TakeFormatRequest()
     {
-        var wasRefused = _wasRefused;
-        _wasRefused = false;
-        return wasRefused;
+        var wantsFormat = _wantsFormat;
+        _wantsFormat = false;
+        return wantsFormat;
     }
 }

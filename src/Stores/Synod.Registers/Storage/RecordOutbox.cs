@@ -82,7 +82,7 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     {
         Gate?.Inspect(Contents.ContentHead.PayloadOf(register.Value));
         HadTransactions |= Contents.ContentHead.HasTransactions(register.Value);
-        if (patch is { } difference && Patches.TryAdd(difference, register.Value.Length))
+        if (patch is { } difference && Patches.TryAdd(register.Value.Length))
         {
             MakeRoom(register.Key.Length + difference.Pieces.Length);
             StateRecordCodec.WritePatched(_record, register, difference);
