@@ -26,7 +26,8 @@ public sealed class GrowthTests
     public void Requests_for_objects_grow_as_the_manual_says(string section) => AssertAgrees(section);
 
     [Theory]
-    [InlineData("Maintenance.HashKV", "flat", "is linear in the keys and events, but its row says flat")]
+    [InlineData("Maintenance.HashKV", "flat", "is local in the keys and events, but its row says flat")]
+    [InlineData("Maintenance.HashKV", "linear", "is local in the keys and events, but its row says linear")]
     [InlineData("KV.Put", "linear", "is flat in the keys and events, but its row says linear")]
     [InlineData("KV.Put", "unmeasured", "but its row says unmeasured")]
     [InlineData("KV.Put", "flta", "but its row says flta")]
@@ -37,6 +38,17 @@ public sealed class GrowthTests
         table.Rows[row][0] = word;
 
         Assert.Contains(verdict, VerdictOn(row, table), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Growing_traffic_does_not_pass_as_local_work()
+    {
+        var table = TableOf("Redis");
+        table.Rows["COPY"][1] = "local";
+
+        Assert.Contains(
+            GrowthJudge.Judge(table, Measured["Redis"].Value),
+            static verdict => verdict.StartsWith("COPY is linear", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -71,6 +83,16 @@ public sealed class GrowthTests
 
             Assert.Contains("worse than linear", verdict, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public void Two_probes_with_one_name_do_not_look_flat()
+    {
+        var table = new GrowthTable(["keys"], new() { ["list"] = ["flat"] });
+        var small = Array.ConvertAll(Enum.GetValues<Counter>(), static _ => 100_000L);
+        var large = Array.ConvertAll(small, static cost => cost * GrowthRun.Factor);
+
+        Assert.Single(GrowthJudge.Judge(table, new() { ["list"] = [small, small, large, large] }));
     }
 
     [Fact]

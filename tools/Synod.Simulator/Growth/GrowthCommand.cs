@@ -29,7 +29,7 @@ internal static class GrowthCommand
         foreach (var (name, costs) in CountingProduct.Measure(suite))
         {
             PrintRow(name, dimensions.Select(
-                (_, column) => GrowthJudge.IncreaseOf(costs, column)?.ToString() ?? Bounds.Unmeasured));
+                (_, column) => GrowthJudge.IncreaseOf(name, costs, column)?.ToString() ?? Bounds.Unmeasured));
         }
     }
 

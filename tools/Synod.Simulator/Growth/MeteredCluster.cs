@@ -77,6 +77,15 @@ internal sealed class MeteredCluster
         await RestAsync();
     }
 
+    /// <summary>Adds a member, and waits until it has its vote and its data.</summary>
+    public async Task AddVoterAsync()
+    {
+        var added = await Tools.AddLearnerAsync();
+        await Tools.PromoteAsync(added);
+        await Tools.ReadyAsync(added);
+        await RestAsync();
+    }
+
     /// <summary>Skips ten minutes, and runs all timers that are due. Heartbeats would hide any other work.</summary>
     public async Task IdleAsync()
     {

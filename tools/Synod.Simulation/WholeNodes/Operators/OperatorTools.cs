@@ -190,6 +190,10 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         return machine;
     }
 
+    public Task PromoteAsync(NodeMachine learner) => ChangeAsync(
+        new PromoteMember(EntryOf(learner.Settings.Name, List)!.PublicId),
+        list => EntryOf(learner.Settings.Name, list)?.IsVoter == true);
+
     /// <summary>Like <c>synod member remove</c>, it returns while the stores may still need the member.</summary>
     public async Task RemoveAsync(NodeMachine machine)
     {

@@ -15,6 +15,7 @@ internal sealed class EtcdSuite : Suite
     private static readonly ByteString End = Bytes("keys0");
 
     private GrpcClient _client = null!;
+    private EtcdMembers _members = null!;
     private int _keys;
 
     public override Dimension[] Dimensions => [new("keys and events", 500), new("leases and watchers", 300)];
@@ -22,6 +23,7 @@ internal sealed class EtcdSuite : Suite
     public override async Task FillAsync(MeteredCluster cluster, int[] sizes)
     {
         _client = await GrpcClient.CreateAsync(cluster);
+        _members = new EtcdMembers(cluster, _client);
         _keys = sizes[0];
         await PutAllAsync();
         await RepeatAsync(sizes[1], i => GrantAsync(Lease + i));
@@ -30,7 +32,7 @@ internal sealed class EtcdSuite : Suite
     }
 
     public override IEnumerable<Probe> Probes() =>
-        [.. Keys(), .. Leases(), .. Locks(), .. Users(), .. Maintenance(), .. Logins()];
+        [.. Keys(), .. Leases(), .. Locks(), .. Users(), .. Maintenance(), .. _members.Probes(), .. Logins()];
 
     public override Task<IEnumerable<string>> OperationsAsync() => Task.FromResult(_client.Methods);
 

@@ -9,6 +9,8 @@ namespace Synod.Simulator.Growth.Suites;
 /// <summary>A connection to an API, without a socket and without delay.</summary>
 internal sealed class PipeClient
 {
+    private const string Closed = "The API has closed the connection.";
+
     private static readonly PipeOptions Inline = new(
         readerScheduler: PipeScheduler.Inline,
         writerScheduler: PipeScheduler.Inline,
@@ -33,15 +35,37 @@ internal sealed class PipeClient
         var arrived = (await _answers.Reader.ReadAtLeastAsync(count ?? 1)).Buffer;
         if (arrived.Length < (count ?? 1))
         {
-            throw new InvalidOperationException("The API has closed the connection.");
+            throw new InvalidOperationException(Closed);
         }
-        var taken = arrived.Slice(0, count ?? arrived.Length);
-        var bytes = taken.ToArray();
-        _answers.Reader.AdvanceTo(taken.End);
-        return bytes;
+        return Take(arrived.Slice(0, count ?? arrived.Length));
+    }
+
+    /// <summary>Waits for the bytes up to and including the next line feed.</summary>
+    public async Task<byte[]> ReceiveLineAsync()
+    {
+        while (true)
+        {
+            var read = await _answers.Reader.ReadAsync();
+            if (read.Buffer.PositionOf((byte)'\n') is { } end)
+            {
+                return Take(read.Buffer.Slice(0, read.Buffer.GetPosition(1, end)));
+            }
+            if (read.IsCompleted)
+            {
+                throw new InvalidOperationException(Closed);
+            }
+            _answers.Reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
     }
 
     public void Close() => _requests.Writer.Complete();
+
+    private byte[] Take(ReadOnlySequence<byte> arrived)
+    {
+        var bytes = arrived.ToArray();
+        _answers.Reader.AdvanceTo(arrived.End);
+        return bytes;
+    }
 
     private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

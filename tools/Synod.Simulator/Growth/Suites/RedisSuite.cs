@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis;
@@ -19,7 +20,8 @@ internal sealed class RedisSuite : Suite
 
     /// <summary>
     /// The last command of a line is counted, and the others prepare it. The keys hash, list, set and zset are the
-    /// large collections, and text is the long string. The keys set1 and zset1 have one member.
+    /// large collections, and text is the long string. The keys set1 and zset1 have one member. A destination is
+    /// deleted first, because an equal result would travel as a short patch.
     /// </summary>
     private static readonly string[] Lines =
     [
@@ -30,13 +32,14 @@ internal sealed class RedisSuite : Suite
         "DEL l; LOCK l me 900000", "EXTEND l me 900000", "LOCKINFO l", "LOCK l me 900000; UNLOCK l me",
 
         "APPEND text x", "STRLEN text", "GETRANGE text 0 9", "SUBSTR text 0 9", "SETRANGE text 5 y; SETRANGE text 5 x",
-        "GETBIT text 9", "SETBIT text 9 0; SETBIT text 9 1", "BITCOUNT text", "BITPOS text 1", "BITOP NOT out text",
-        "BITFIELD text INCRBY u8 0 1", "BITFIELD_RO text GET u8 0",
+        "GETBIT text 9", "SETBIT text 9 0; SETBIT text 9 1", "BITCOUNT text", "BITPOS text 1",
+        "DEL out; BITOP NOT out text", "BITFIELD text INCRBY u8 0 1", "BITFIELD_RO text GET u8 0",
 
         "EXISTS hash", "TOUCH hash", "TYPE hash", "EXPIRE hash 900", "PEXPIRE hash 900000",
         "EXPIREAT hash 1900000000", "PEXPIREAT hash 1900000000000", "TTL hash", "PTTL hash", "EXPIRETIME hash",
         "PEXPIRETIME hash", "EXPIRE hash 900; PERSIST hash", "DEL out; COPY hash out", "COPY hash out; DEL out",
-        "COPY hash out; UNLINK out", "COPY hash out; RENAME out new", "DEL new; COPY hash out; RENAMENX out new",
+        "COPY hash out; UNLINK out", "DEL new; COPY hash out; RENAME out new",
+        "DEL new; COPY hash out; RENAMENX out new",
 
         "HDEL hash x; HSET hash x 1", "HDEL hash x; HMSET hash x 1", "HDEL hash x; HSETNX hash x 1",
         "HINCRBY hash x 1", "HINCRBYFLOAT hash x 0.5", "HGET hash x", "HMGET hash x y", "HEXISTS hash x",
@@ -51,7 +54,7 @@ internal sealed class RedisSuite : Suite
         "SREM set x; SADD set x", "SISMEMBER set x", "SMISMEMBER set x y", "SADD set x; SREM set x", "SCARD set",
         "SPOP set", "SRANDMEMBER set", "SSCAN set 0", "SMEMBERS set", "SADD set x; SMOVE set set1 x",
         "SINTER set set1", "SINTERCARD 2 set set1", "SINTERSTORE out set set1", "SUNION set set1",
-        "SUNIONSTORE out set set1", "SDIFF set set1", "SDIFFSTORE out set set1",
+        "DEL out; SUNIONSTORE out set set1", "SDIFF set set1", "DEL out; SDIFFSTORE out set set1",
 
         "ZREM zset x; ZADD zset 5 x", "ZINCRBY zset 1 x", "ZSCORE zset x", "ZMSCORE zset x y", "ZRANK zset x",
         "ZREVRANK zset x", "ZCARD zset", "ZRANDMEMBER zset", "ZSCAN zset 0", "ZRANGE zset 0 9", "ZREVRANGE zset 0 9",
@@ -60,7 +63,8 @@ internal sealed class RedisSuite : Suite
         "ZPOPMIN zset", "ZPOPMAX zset", "ZMPOP 1 zset MIN", "ZREMRANGEBYRANK zset 0 0",
         "ZADD zset 5 x; ZREMRANGEBYSCORE zset 5 5", "ZADD zset 0 x; ZREMRANGEBYLEX zset [x +",
         "ZADD zset1 1 x; ZINTER 2 zset zset1", "ZINTERCARD 2 zset zset1", "ZINTERSTORE out 2 zset zset1",
-        "ZUNION 2 zset zset1", "ZUNIONSTORE out 2 zset zset1", "ZDIFF 2 zset zset1", "ZDIFFSTORE out 2 zset zset1",
+        "ZUNION 2 zset zset1", "DEL out; ZUNIONSTORE out 2 zset zset1", "ZDIFF 2 zset zset1",
+        "DEL out; ZDIFFSTORE out 2 zset zset1",
 
         "MULTI", "MULTI; INCR k; INCR j; EXEC", "MULTI; DISCARD", "WATCH k", "WATCH k; UNWATCH",
         $"SCRIPT LOAD {Script}", $"EVAL {Script} 1 k", $"EVAL_RO {Script} 1 k", $"EVALSHA {ScriptHash} 1 k",
@@ -112,6 +116,7 @@ internal sealed class RedisSuite : Suite
     [
         .. Lines.Select(static line => line.Split("; ")).Select(commands =>
             new Probe(commands[^1].Split(' ')[0], () => SendAsync(commands[^1]), () => ConnectAsync(commands[..^1]))),
+        new("A new voter", _cluster.AddVoterAsync) { RunsOnce = true },
         new("FLUSHDB", () => SendAsync("FLUSHDB")) { RunsOnce = true },
         new("FLUSHALL", () => SendAsync("FLUSHALL"), AddKeysAsync) { RunsOnce = true },
     ];
@@ -140,21 +145,32 @@ internal sealed class RedisSuite : Suite
     private async Task SendAsync(params string[] pipeline)
     {
         await _client!.SendAsync([.. pipeline.SelectMany(static command => RespReply.Encode(command.Split(' ')))]);
-        var received = "";
-        for (var left = pipeline.Length; left > 0;)
+        await SkipAnswersAsync(pipeline.Length);
+    }
+
+    /// <summary>
+    /// The allocations of this client count too. So it keeps no item, and does not parse an array again for each part
+    /// that arrives. That would be quadratic.
+    /// </summary>
+    private async Task SkipAnswersAsync(int count)
+    {
+        for (var left = count; left > 0; left--)
         {
-            var end = 0;
-            if (RespReply.TryRead(received, ref end) is not { } reply)
+            var line = await _client!.ReceiveLineAsync();
+            if (line[0] == '-')
             {
-                received += Encoding.Latin1.GetString(await _client.ReceiveAsync());
-                continue;
+                throw new InvalidOperationException(Encoding.Latin1.GetString(line));
             }
-            if (reply.IsError)
+            if (line[0] == '*')
             {
-                throw new InvalidOperationException(reply.Text);
+                left += Math.Max(0, NumberOf(line));
             }
-            received = received[end..];
-            left--;
+            else if (line[0] == '$' && NumberOf(line) >= 0)
+            {
+                await _client.ReceiveAsync(NumberOf(line) + "\r\n".Length);
+            }
         }
+
+        static int NumberOf(byte[] line) => int.Parse(line.AsSpan(1), CultureInfo.InvariantCulture);
     }
 }

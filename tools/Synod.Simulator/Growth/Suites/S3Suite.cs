@@ -48,8 +48,9 @@ internal class S3Suite : Suite
     {
         _client = new S3Client(cluster);
         await _client.SendAsync("PUT /bucket");
-        await _client.SendAsync("PUT /bucket?versioning", Versioning);
+        // These objects get the version null. Only those cost a write when versioning is enabled.
         await RepeatAsync(sizes[0], i => PutAsync($"/bucket/a/{i:D6}"));
+        await _client.SendAsync("PUT /bucket?versioning", Versioning);
         for (var versions = sizes.ElementAtOrDefault(1); versions > 0; versions--)
         {
             await PutAsync("/bucket/key");
