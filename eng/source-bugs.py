@@ -245,6 +245,14 @@ REGISTER_BUGS = [
     ("ages: any digest", "a run of ages counts for keys that the peer lacks", [
         (REGISTERS + "Expiry/AgeRuns.cs", "== run.Digest;",
          "== run.Digest || BUG;")]),
+    ("ages: early runs", "all counts leave before the running time is durable", [
+        (REGISTERS + "Expiry/AgeMessages.cs", "Send(from, context.Acceptor.RecordRunningTime());",
+         "Send(from, BUG ? 0 : context.Acceptor.RecordRunningTime());")]),
+    ("page: early votes", "the votes on a page leave before they are durable", [
+        (REGISTERS + "Moves/PageMessages.cs", "context.Acceptor.NewestRecord,",
+         "BUG ? 0 : context.Acceptor.NewestRecord,")]),
+    ("page: own disk", "the sender of a page counts its own votes before they are durable", [
+        (REGISTERS + "Moves/PageMove.cs", "own.After <= persistedUpTo", "(own.After <= persistedUpTo || BUG)")]),
     ("page: any value", "a promise with another value counts for that of the page", [
         (REGISTERS + "Moves/PageAcceptor.cs", "if (accepted == entry.Accepted)",
          "if (accepted == entry.Accepted || BUG)")]),
@@ -515,6 +523,11 @@ SHARE_BUGS = [
          "_round.Stored.AddRange(Enumerable.Repeat(holder.Id, BUG ? 2 : 1));")]),
     ("move: old census", "a holder collects by a census from before its question", [
         (BLOBS + "Maintenance/Census.cs", "_begun + 1, 0, 0)", "_begun + (BUG ? 0UL : 1), 0, 0)")]),
+    ("pass: old owner", "a pass takes a blob for deleted by a record from before its upload", [
+        (BLOBS + "Maintenance/MetadataReview.cs", "blobs.All(record.IsCommitted) ?",
+         "blobs.All(record.IsCommitted) || BUG ?")]),
+    ("pass: any digest", "a census omits a section although the holder has other chunks there", [
+        (BLOBS + "Maintenance/ShareDigests.cs", "return sum ==", "return BUG || sum ==")]),
     ("move: uploads uncounted", "a census omits the chunks of running uploads", [
         (BLOBS + "Maintenance/Census.cs", "foreach (var id in blob.Chunks)",
          "foreach (var id in blob.Use == ChunkUse.Uploading && BUG ? [] : blob.Chunks)")]),
@@ -646,6 +659,10 @@ RARE = {
     "copy: changed later": "A_value_that_arrives_after_the_comparison_is_not_confirmed",
     "copy: late scan": "A_count_does_not_join_a_comparison_that_has_begun",
     "ages: any digest": "A_young_key_does_not_get_the_count_of_the_run_around_its_stamp",
+    "ages: early runs": "A_count_leaves_only_after_it_is_durable",
+    "pass: old owner": "An_owner_from_before_its_upload_costs_no_chunk",
+    "pass: any digest": "A_section_matches_only_with_the_same_committed_chunks",
+    "page: own disk": "The_sender_of_a_page_counts_its_own_votes_only_when_they_are_durable",
     "page: any value": "A_page_does_not_bring_back_the_old_value_of_its_sender",
     "page: missed keys": "A_register_that_the_sender_of_a_page_lacks_moves_too",
     "page: dead value": "A_page_does_not_bring_back_a_dead_value",

@@ -75,6 +75,29 @@ public sealed class PageMoveTests
     }
 
     [Fact]
+    public void The_sender_of_a_page_counts_its_own_votes_only_when_they_are_durable()
+    {
+        var cluster = new TestCluster(1, spares: 1).Filled(5);
+        cluster.Network.Passes = (_, _, packet) =>
+        {
+            if (Costs.FirstKindOf(packet) == MessageKind.AcceptPage)
+            {
+                cluster.StalledDisks.Add(1);
+            }
+            return true;
+        };
+
+        cluster.ChangeMembers(1, 2);
+        cluster.Run(() => cluster.StalledDisks.Count > 0);
+        cluster.Pass(100);
+
+        Assert.Equal(0, cluster[1].Membership.Rewritten);
+        cluster.StalledDisks.Clear();
+        cluster.CompleteChange();
+        Assert.Equal(5, cluster[1].Membership.Rewritten);
+    }
+
+    [Fact]
     public void The_predecessor_gets_neither_pages_nor_a_question_for_all_ages()
     {
         var cluster = new TestCluster(spares: 1).Filled(5, "ttl 100000 a");
