@@ -31,7 +31,7 @@ internal sealed record ListedBlob(ObjectKey Owner, ulong Blob, IReadOnlyList<Chu
 /// </summary>
 /// <remarks>
 /// A <see cref="CopyWalk"/> keeps no order between the reads of different keys. So its results only show that something
-/// stays as it is. Each removal rests on ordinary reads (decision 0102).
+/// stays as it is. Each removal rests on ordinary reads (decision 0045).
 /// </remarks>
 internal sealed class MetadataReview(BlobNode node)
 {

@@ -15,7 +15,7 @@ internal sealed record CopyPage(List<(ReadOnlyMemory<byte> Key, bool Exists)> Fo
 }
 
 /// <summary>
-/// A way to answer a scan from an <see cref="OwnCopy"/> (decision 0102). If no quorum confirms that copy, the scan runs
+/// A way to answer a scan from an <see cref="OwnCopy"/> (decision 0045). If no quorum confirms that copy, the scan runs
 /// as an ordinary one. So the caller must be right with either result.
 /// </summary>
 internal abstract class ScanShortcut

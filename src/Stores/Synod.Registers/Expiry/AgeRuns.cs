@@ -13,7 +13,7 @@ namespace Synod.Registers.Expiry;
 internal readonly record struct AgeRun(ulong First, ulong Last, ulong Digest, TimeSpan Least);
 
 /// <summary>
-/// All counts of a node in a few numbers (decision 0103). The order and the digests are part of the wire format. The
+/// All counts of a node in a few numbers (decision 0038). The order and the digests are part of the wire format. The
 /// object is valid until a register changes.
 /// </summary>
 internal sealed class AgeRuns

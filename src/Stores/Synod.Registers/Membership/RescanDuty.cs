@@ -67,5 +67,5 @@ internal sealed class RescanDuty(RegisterContext context)
     /// An old voter comes first, because it can send its registers in pages. The predecessor ranks only by the weight.
     /// </summary>
     private (bool CanSendPages, ulong Weight) RankOf(NodeId node) =>
-        (context.WasVoter(node) && context.Peers.AreUpgraded, PeerBoard.WeightOf(node, Hash));
+        (context.CanSendPages(node), PeerBoard.WeightOf(node, Hash));
 }

@@ -8,7 +8,7 @@ using Synod.Registers.Scans;
 namespace Synod.Registers.Moves;
 
 /// <summary>
-/// Writes the next registers of this node again, with one message for each phase and peer (decision 0104). It makes
+/// Writes the next registers of this node again, with one message for each phase and peer (decision 0012). It makes
 /// one attempt and repeats nothing. The rescan writes what is left in single rounds.
 /// </summary>
 internal sealed class PageMove
@@ -35,13 +35,17 @@ internal sealed class PageMove
         var above = Ballot.None with { Round = Math.Max(highestOldRound, context.Acceptor.HighestRound) };
         List<MoveEntry> entries = [];
         var room = Math.Min(ValueBytesMax, context.Options.PayloadBytesMax);
-        foreach (var entry in own.TakeWhile(_ => room >= 0))
+        foreach (var entry in own)
         {
             var isPrepared =
                 entry.Accepted.Round <= highestOldRound && entry.Length <= context.Options.ShortValueBytesMax;
             room -= isPrepared ? entry.Length : 0;
             entries.Add(new MoveEntry(entry.Key, entry.Accepted, isPrepared));
             Registers.Add(new MovedRegister(context, entry));
+            if (room < 0)
+            {
+                break;
+            }
         }
         Page = new MovePage(context.Ballots.Next(above), from, entries, isLast && entries.Count == own.Count);
         context.Ballots.Next(above: Page.End); // No other round may use the ballots of the page.
@@ -134,9 +138,17 @@ internal sealed class PageMove
     {
         var place = _context.Configuration.PlaceOf(voter);
         var probablyHasAll = !_promisers.Contains(place) && _context.WasVoter(voter);
-        return [.. Registers.Select(register => !register.IsProposed ? default(PageProposal?)
-            : probablyHasAll || register.Holders.Contains(place) ? new PageProposal(null, null)
-            : new PageProposal(register.Value, AgeOf(register)))];
+        return [.. Registers.Select(ProposalOf)];
+
+        PageProposal? ProposalOf(MovedRegister register)
+        {
+            if (!register.IsProposed)
+            {
+                return null;
+            }
+            var hasValue = probablyHasAll || register.Holders.Contains(place);
+            return hasValue ? PageProposal.OfKnownValue : new PageProposal(register.Value, AgeOf(register));
+        }
     }
 
     /// <summary>The count of a register that has changed since can belong to another time to live.</summary>

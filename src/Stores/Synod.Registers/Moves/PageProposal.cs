@@ -19,6 +19,9 @@ internal readonly record struct PageProposal(Value? Value, TimeSpan? Age)
         WithAge = 3,
     }
 
+    /// <summary>Proposes the value that the receiver holds under the ballot of the entry.</summary>
+    public static PageProposal OfKnownValue => new(Value: null, Age: null);
+
     /// <summary>Reads the proposals of a peer. Returns null if they are malformed.</summary>
     public static PageProposal?[]? TryReadAll(ref ByteReader reader)
     {
@@ -28,7 +31,7 @@ internal readonly record struct PageProposal(Value? Value, TimeSpan? Age)
         {
             proposals[i] = (Form)fields.Number((ulong)Form.WithAge) switch
             {
-                Form.Known => new PageProposal(null, null),
+                Form.Known => OfKnownValue,
                 Form.WithValue => new PageProposal(new Value(fields.Bytes()), null),
                 Form.WithAge => new PageProposal(
                     new Value(fields.Bytes()), new TimeSpan((long)fields.Number(AgeMessages.TicksMax))),

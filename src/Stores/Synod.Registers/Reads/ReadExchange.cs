@@ -197,8 +197,14 @@ internal sealed class ReadExchange
     private bool TryFindValue(ReadAttempt read, out Value? value)
     {
         var ballot = read.Reader.ValueBallot;
-        var holder = ballot.IsNone ? default
-            : ballot == read.Highest.AcceptedBallot ? read.Highest
+        if (ballot.IsNone)
+        {
+            value = null;
+            return true;
+        }
+        // If no report had the value, this node's acceptor may have got it since.
+        var holder = ballot == read.Highest.AcceptedBallot
+            ? read.Highest
             : _context.Acceptor.Report(read.Request.Key.Span, read.Known);
         value = holder.AcceptedValue;
         return holder.AcceptedBallot == ballot;
