@@ -86,7 +86,8 @@ internal static class ChangedProperties
             if ((!model.IsCalculated || writers?.Store($"{place.Path}.{name}") == true)
                 && !JsonNode.DeepEquals(place.Node[name], (written ??= place.Rewrite()!)[model.Property.Name])
                 && !(writers?.AreDescribed != true && IsConverted(place, model, name))
-                && !IsOnlySpelledOtherwise(place, model, place.Node[name]))
+                && !IsOnlySpelledOtherwise(place, model, place.Node[name])
+                && !IsUpdatedByGetter(place, model, name, writers))
             {
                 throw new JsonException($"{place.Path}.{name} has a stored value, but {ReasonOf(model.Role)}.");
             }
@@ -109,6 +110,27 @@ internal static class ChangedProperties
         }
         var isAmount = model.Role == PropertyRole.Stored && stored.GetValueKind() == JsonValueKind.Number;
         return !isAmount && !place.ReadsAlikeWith(name, null);
+    }
+
+    /// <summary>
+    /// A getter can show a status that depends on the date, such as "expired". If the writers had such a getter too,
+    /// the stored status is only its earlier result. An amount never counts as a status.
+    /// </summary>
+    private static bool IsUpdatedByGetter(JsonPlace place, PropertyModel model, string name, IWriters? writers)
+    {
+        var type = Nullable.GetUnderlyingType(model.Property.PropertyType) ?? model.Property.PropertyType;
+        var isStatus = type.IsEnum || type == typeof(bool) || type == typeof(string);
+        if (!isStatus || model is not { Role: PropertyRole.Stored, HasOwnGetter: true, IsDerived: false }
+            || writers?.HavePlainGetter($"{place.Path}.{name}") == true)
+        {
+            return false;
+        }
+        if (model.Field is not { } field)
+        {
+            return place.ReadsAlikeWith(name, null);
+        }
+        var stored = place.Node[name].Deserialize(LenientOptionsOf(place).GetTypeInfo(model.Property.PropertyType));
+        return Equals(stored, field.GetValue(place.Read()));
     }
 
     private static void RefuseMarks(JsonPlace place, IEnumerable<PropertyModel> present)

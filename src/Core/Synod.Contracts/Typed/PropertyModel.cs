@@ -45,7 +45,7 @@ internal sealed class PropertyModel
         _condition = property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
             is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition;
         Setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
-        HasField = IsInField(property);
+        Field = FieldOf(property);
         Role = FindRole();
         IsDerived = Role == PropertyRole.Stored && !HasField && !IsRequired && WritesAllFields(owner);
     }
@@ -56,7 +56,13 @@ internal sealed class PropertyModel
 
     public PropertyRole Role { get; }
 
-    public bool HasField { get; }
+    public FieldInfo? Field { get; }
+
+    public bool HasField => Field is not null;
+
+    /// <summary>Whether the application has written its getter, and not the compiler.</summary>
+    public bool HasOwnGetter => Property.AttributeProvider is PropertyInfo { GetMethod: { } getter }
+        && !getter.IsDefined(typeof(CompilerGeneratedAttribute));
 
     /// <summary>Whether it has a setter, although its value can only come from other stored properties.</summary>
     public bool IsDerived { get; }
@@ -118,12 +124,13 @@ internal sealed class PropertyModel
         Setter!.Invoke(target, BindingFlags.DoNotWrapExceptions, null, [value], null);
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
-    private static bool IsInField(JsonPropertyInfo property) =>
-        property.DeclaringType.GetFields(StateJson.DeclaredFields).Any(each => StateJson.Stores(property, each));
+    private static FieldInfo? FieldOf(JsonPropertyInfo property) =>
+        property.DeclaringType.GetFields(StateJson.DeclaredFields)
+            .FirstOrDefault(each => StateJson.Stores(property, each));
 
     /// <summary>False if no field is visible, because trimming can hide them.</summary>
     private static bool WritesAllFields(JsonTypeInfo owner) =>
-        owner.Properties.Where(IsInField).ToList() is [_, ..] withField
+        owner.Properties.Where(static each => FieldOf(each) is not null).ToList() is [_, ..] withField
         && withField.TrueForAll(static each => each.Get is not null);
 
     private PropertyRole FindRole()

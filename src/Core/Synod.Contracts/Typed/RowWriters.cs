@@ -15,6 +15,9 @@ internal interface IWriters
     /// <summary>Whether the value at a path can be data, and not only the result of a calculation.</summary>
     bool Store(string path);
 
+    /// <summary>Whether a version is known to store a path with the compiler's getter.</summary>
+    bool HavePlainGetter(string path) => false;
+
     /// <summary>Whether a version stores null or 0 at a path by omitting it.</summary>
     bool Omit(string path) => false;
 
@@ -49,6 +52,9 @@ internal sealed class RowWriters(TableHistory history, Row row) : IWriters
         return hasRole[true].Any(static value => value.IsData)
             || (hasRole.Contains(false) && hasRole[false].All(static value => value.IsData));
     }
+
+    public bool HavePlainGetter(string path) =>
+        history.At(path, row).Any(static value => value is { Role: PropertyRole.Stored, HasOwnGetter: false });
 
     public bool Omit(string path) => history.HasOmissions
         && history.At(path, row).Any(static value => value is { IsStored: true, IsOmitted: true });

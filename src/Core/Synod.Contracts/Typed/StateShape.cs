@@ -4,7 +4,7 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>
 /// The tables and cells of one version of a state, with their properties and upgrades. A unit test compares it with the
-/// version in production: <c>Assert.Empty(StateShape.Of&lt;Shop&gt;().ConflictsWith(StateShape.Parse(released)))</c>.
+/// version in production: <c>StateShape.Of&lt;Shop&gt;().ConflictsWith(StateShape.Parse(released))</c> must be empty.
 /// </summary>
 public sealed class StateShape
 {

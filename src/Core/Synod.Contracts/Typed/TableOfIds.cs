@@ -22,13 +22,13 @@ public sealed class Table<TKey, T> : IReadOnlyDictionary<TKey, T>, IDeclaration
     /// <summary>The same table with the stored texts of its keys, for ranges and watches.</summary>
     public Table<T> ByText { get; }
 
-    /// <inheritdoc/>
+    /// <summary>The number of rows.</summary>
     public int Count => ByText.Count;
 
-    /// <inheritdoc/>
+    /// <summary>The keys, in their order.</summary>
     public IEnumerable<TKey> Keys => ByText.Keys.Select(KeyOf);
 
-    /// <inheritdoc/>
+    /// <summary>The values, in the order of their keys.</summary>
     public IEnumerable<T> Values => ByText.Values;
 
     RowFormat IDeclaration.Format => _format;
@@ -42,10 +42,10 @@ public sealed class Table<TKey, T> : IReadOnlyDictionary<TKey, T>, IDeclaration
         set => ByText[TextOf(key)] = value;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Whether a row has this key.</summary>
     public bool ContainsKey(TKey key) => ByText.ContainsKey(TextOf(key));
 
-    /// <inheritdoc/>
+    /// <summary>Reads a row. Returns false if no row has this key.</summary>
     public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out T value) => ByText.TryGetValue(TextOf(key), out value);
 
     /// <inheritdoc cref="Table{T}.TryAdd"/>
@@ -84,7 +84,7 @@ public sealed class Table<TKey, T> : IReadOnlyDictionary<TKey, T>, IDeclaration
         return (TKey)(Id.IdOf(text) ?? throw Id.Refusal(new(_format.Table, text)));
     }
 
-    /// <inheritdoc/>
+    /// <summary>Lists the rows in the order of their keys.</summary>
     public IEnumerator<KeyValuePair<TKey, T>> GetEnumerator() =>
         ByText.Select(row => KeyValuePair.Create(KeyOf(row.Key), row.Value)).GetEnumerator();
 

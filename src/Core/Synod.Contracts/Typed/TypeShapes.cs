@@ -122,7 +122,8 @@ internal sealed class TypeShapes(JsonSerializerContext context)
         all.Add(new(
             at.Path, plain == type ? kind : kind + "?", model?.IsRequired == true,
             plain.IsEnum ? MembersOf(plain) : null, at.Role, model?.Absent.Kind ?? Absence.Zero,
-            model?.MayBeOmitted == true, plain != type || !type.IsValueType, detail, model?.IsDerived == true));
+            model?.MayBeOmitted == true, plain != type || !type.IsValueType, detail, model?.IsDerived == true,
+            model?.HasOwnGetter == true));
         if (contract is not null && depth < 0)
         {
             AddParts(all, at with { Outer = [.. at.Outer, plain] }, contract);

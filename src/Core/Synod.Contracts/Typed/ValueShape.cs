@@ -13,10 +13,11 @@ namespace Synod.Contracts.Typed;
 /// <param name="CanBeNull">Whether an omitted value is null, and not 0.</param>
 /// <param name="Detail">What else two versions must agree on, such as the type of a dictionary's keys.</param>
 /// <param name="IsDerived">See <see cref="PropertyModel.IsDerived"/>.</param>
+/// <param name="HasOwnGetter">See <see cref="PropertyModel.HasOwnGetter"/>.</param>
 internal sealed record ValueShape(
     string Path, string Type, bool IsRequired = false, string[]? Members = null,
     PropertyRole Role = PropertyRole.Unknown, Absence Absent = Absence.Zero, bool IsOmitted = false,
-    bool CanBeNull = false, string? Detail = null, bool IsDerived = false)
+    bool CanBeNull = false, string? Detail = null, bool IsDerived = false, bool HasOwnGetter = false)
 {
     public const string Object = "object";
     public const string List = "list";

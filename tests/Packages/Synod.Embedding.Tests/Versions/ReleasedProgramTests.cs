@@ -38,6 +38,42 @@ public sealed partial class ReleasedProgramTests
         Assert.True(Read<Deadline>().IsOverdue);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_getter_may_show_a_status_that_depends_on_the_date(bool isEarlierRow)
+    {
+        Offer.HasEnded = false;
+        if (isEarlierRow)
+        {
+            Update<Offer, Offer>("""{"Price":5,"Status":1,"IsValid":true}""");
+        }
+        else
+        {
+            _rows.Run<Ledger<Offer>>(static s => s.Bills["a"] = new() { Price = 5, Status = OfferStatus.Open });
+        }
+        Offer.HasEnded = true;
+
+        Assert.Equal((OfferStatus.Expired, false), (Read<Offer>().Status, Read<Offer>().IsValid));
+        _rows.Run<Ledger<Offer>>(static s => s.Bills["a"].Price++);
+        Assert.Equal(6, Read<Offer>().Price);
+    }
+
+    [Fact]
+    public void A_new_getter_must_not_replace_a_stored_status()
+    {
+        _rows.Run<Ledger<PlainOffer>>(static s => s.Bills["a"] = new(5, OfferStatus.Open));
+        Offer.HasEnded = true;
+        Assert.Contains("$.Status", Assert.Throws<StateFormatException>(Read<Offer>).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_getter_must_not_replace_a_stored_amount()
+    {
+        Update<Offer, Offer>("""{"Price":5.5,"Status":2,"IsValid":false}""");
+        Assert.Contains("$.Price", Assert.Throws<StateFormatException>(Read<Offer>).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_setter_may_normalize_an_earlier_value()
     {
@@ -88,6 +124,24 @@ public sealed partial class ReleasedProgramTests
         public bool IsOverdue { get => Day < Today; set => _ = value; }
     }
 
+    internal enum OfferStatus { Draft, Open, Expired }
+
+    internal sealed record PlainOffer(decimal Price, OfferStatus Status, bool IsValid = false);
+
+    internal sealed class Offer
+    {
+        public static bool HasEnded { get; set; }
+
+        public decimal Price { get => Math.Round(field); set; }
+
+        public OfferStatus Status { get => HasEnded && field == OfferStatus.Open ? OfferStatus.Expired : field; set; }
+
+        public bool IsValid { get => Status == OfferStatus.Open; set => _ = value; }
+
+        [JsonIgnore]
+        public string? Hint { get; set; }
+    }
+
     internal sealed class Contact(string code)
     {
         public string Code { get; } = code.ToUpperInvariant();
@@ -116,6 +170,8 @@ public sealed partial class ReleasedProgramTests
     [JsonSerializable(typeof(Deadline))]
     [JsonSerializable(typeof(Contact))]
     [JsonSerializable(typeof(Money))]
+    [JsonSerializable(typeof(Offer))]
+    [JsonSerializable(typeof(PlainOffer))]
     [JsonSerializable(typeof(Overwriting))]
     internal sealed partial class ReleasedProgramJson : JsonSerializerContext;
 }
