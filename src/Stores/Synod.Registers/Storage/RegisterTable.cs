@@ -22,12 +22,18 @@ public sealed class RegisterTable
 
     /// <summary>For each key the number of its entry.</summary>
     private readonly KeyIndex _index;
+    private readonly EntryFinder _finder;
 
     /// <summary>The first free entry, or 0. A free entry holds the number of the next one.</summary>
     private uint _free;
 
     /// <summary>Creates an empty table.</summary>
-    public RegisterTable() => (_index, Digests) = (new KeyIndex(_bytes), new DigestTree(_entries, _bytes));
+    public RegisterTable()
+    {
+        _index = new KeyIndex(_bytes);
+        _finder = new EntryFinder(_index, _entries, _bytes);
+        Digests = new DigestTree(_entries, _bytes);
+    }
 
     /// <summary>The number of registers.</summary>
     public int Count => (int)_index.Keys;
@@ -52,8 +58,8 @@ public sealed class RegisterTable
     /// <summary>The state of a register; the default value if the table does not contain it.</summary>
     public RegisterState Find(ReadOnlySpan<byte> key)
     {
-        var position = _index.Locate(key);
-        return position.Found ? StateOf(EntryAt(position)) : default;
+        var number = _finder.Find(key);
+        return number == 0 ? default : StateOf(_entries[number]);
     }
 
     /// <summary>Replaces the state of a register, or adds the register.</summary>
@@ -109,9 +115,9 @@ public sealed class RegisterTable
     /// <returns>False if the table does not contain it; the view is empty then.</returns>
     internal bool TryView(ReadOnlySpan<byte> key, out RegisterView register)
     {
-        var position = _index.Locate(key);
-        register = position.Found ? View(position) : default;
-        return position.Found;
+        var number = _finder.Find(key);
+        register = number == 0 ? default : ViewOf(_entries[number]);
+        return number != 0;
     }
 
     /// <summary>Computes the bytes that a patch makes of its base. They are valid until the next call.</summary>
@@ -133,10 +139,10 @@ public sealed class RegisterTable
     /// <summary>Raises the promise of a register, or adds the register without a value.</summary>
     internal void SetPromise(ReadOnlySpan<byte> key, Ballot promised)
     {
-        var position = _index.Locate(key);
-        if (position.Found)
+        var number = _finder.Find(key);
+        if (number != 0)
         {
-            EntryAt(position).Promised = promised;
+            _entries[number].Promised = promised;
             HighestRound = Math.Max(HighestRound, promised.Round);
         }
         else
@@ -156,11 +162,7 @@ public sealed class RegisterTable
     internal KeyPosition Next(KeyPosition position) => AtEntry(position with { Slot = position.Slot + 1 });
 
     /// <summary>Views a register without a copy. A change invalidates the view.</summary>
-    internal RegisterView View(KeyPosition position)
-    {
-        ref var entry = ref EntryAt(position);
-        return new RegisterView(_index.KeyAt(position), entry.Promised, entry.Accepted, _bytes[entry.Value]);
-    }
+    internal RegisterView View(KeyPosition position) => ViewOf(EntryAt(position));
 
     /// <summary>Replaces the state of a register, or adds the register.</summary>
     /// <param name="key">The key.</param>
@@ -171,16 +173,15 @@ public sealed class RegisterTable
     {
         Check.That(!promised.IsNone && promised >= accepted && (!accepted.IsNone || value.IsEmpty));
         HighestRound = Math.Max(HighestRound, promised.Round);
-        var position = _index.Locate(key);
-        Index?.Replace(key, position.Found ? _bytes[EntryAt(position).Value] : [], value);
-        if (!position.Found)
+        var number = _finder.Find(key);
+        Index?.Replace(key, number == 0 ? [] : _bytes[_entries[number].Value], value);
+        if (number == 0)
         {
             var added = AddEntry(key, promised, accepted, value);
-            _index.Insert(position, _entries[added].Key, added);
+            _index.Insert(_index.LocateNearby(key), _entries[added].Key, added);
             Digests.Update(added, key, Ballot.None);
             return;
         }
-        var number = _index.Leaf(position.Leaf).Newest[position.Slot];
         ref var entry = ref _entries[number];
         var before = entry.Accepted;
         (entry.Promised, entry.Accepted) = (promised, accepted);
@@ -215,6 +216,9 @@ public sealed class RegisterTable
 
     private ref RegisterEntry EntryAt(KeyPosition position) =>
         ref _entries[_index.Leaf(position.Leaf).Newest[position.Slot]];
+
+    private RegisterView ViewOf(scoped in RegisterEntry entry) =>
+        new(_bytes[entry.Key], entry.Promised, entry.Accepted, _bytes[entry.Value]);
 
     private RegisterState StateOf(in RegisterEntry entry) => new(
         entry.Promised, entry.Accepted, entry.Accepted.IsNone ? null : new Value(_bytes[entry.Value].ToArray()));

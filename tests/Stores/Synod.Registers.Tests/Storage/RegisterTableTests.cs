@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Storage;
@@ -25,6 +26,33 @@ public class RegisterTableTests
         table.Set("accepted"u8, new RegisterState(ballot, ballot, new Value(Array.Empty<byte>())));
         Assert.Null(table.Find("promised"u8).AcceptedValue);
         Assert.Equal(0, table.Find("accepted"u8).AcceptedValue!.Value.Length);
+    }
+
+    [Fact]
+    public void A_recent_key_is_not_taken_for_another_one_with_its_hash()
+    {
+        Assert.Equal(Crc32C.Of("vrsvxkqp"u8), Crc32C.Of("edknxurb"u8));
+        var table = new RegisterTable();
+        table.SetPromise("vrsvxkqp"u8, new Ballot(1, new NodeId(1), 1));
+        Assert.True(table.TryView("vrsvxkqp"u8, out _));
+        Assert.False(table.TryView("edknxurb"u8, out _));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_recent_key_is_gone_after_its_removal(bool isEntryReused)
+    {
+        var table = new RegisterTable();
+        var ballot = new Ballot(1, new NodeId(1), 1);
+        table.SetPromise([], ballot);
+        Assert.True(table.TryView([], out _));
+        table.Remove([]);
+        if (isEntryReused)
+        {
+            table.SetPromise("other"u8, ballot);
+        }
+        Assert.False(table.TryView([], out _));
     }
 
     [Fact]
