@@ -114,20 +114,16 @@ internal static class ChangedProperties
 
     /// <summary>
     /// A getter can show a status that depends on the date, such as "expired". If the writers had such a getter too,
-    /// the stored status is only its earlier result. An amount never counts as a status.
+    /// the stored status is only its earlier result. Numbers and texts never count as a status.
     /// </summary>
     private static bool IsUpdatedByGetter(JsonPlace place, PropertyModel model, string name, IWriters? writers)
     {
         var type = Nullable.GetUnderlyingType(model.Property.PropertyType) ?? model.Property.PropertyType;
-        var isStatus = type.IsEnum || type == typeof(bool) || type == typeof(string);
-        if (!isStatus || model is not { Role: PropertyRole.Stored, HasOwnGetter: true, IsDerived: false }
+        var isStatus = type.IsEnum || type == typeof(bool);
+        if (!isStatus || model is not { Role: PropertyRole.Stored, HasOwnGetter: true, Field: { } field }
             || writers?.HavePlainGetter($"{place.Path}.{name}") == true)
         {
             return false;
-        }
-        if (model.Field is not { } field)
-        {
-            return place.ReadsAlikeWith(name, null);
         }
         var stored = place.Node[name].Deserialize(LenientOptionsOf(place).GetTypeInfo(model.Property.PropertyType));
         return Equals(stored, field.GetValue(place.Read()));
@@ -135,7 +131,8 @@ internal static class ChangedProperties
 
     private static void RefuseMarks(JsonPlace place, IEnumerable<PropertyModel> present)
     {
-        foreach (var model in present.Where(static each => each.Role != PropertyRole.Calculated))
+        var read = present.Where(static each => each.Role != PropertyRole.Calculated && !each.HasEmptySetter);
+        foreach (var model in read)
         {
             if (place.Node[place.StoredNameOf(model.Property)!] is { } value && UncertainMark.Is(value))
             {

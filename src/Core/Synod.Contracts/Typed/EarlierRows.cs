@@ -83,7 +83,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
     /// <summary>An index has the JSON, so it would not find the row by the value that the application sees.</summary>
     private void RefuseIndexed(RowKey key, SkippedValue value)
     {
-        if (value is { HasSetter: true, Owner.Place.Outer: null } && schema.Indexes.Any(index =>
+        if (ModelOf(value).IsDerived && value.Owner.Place.Outer is null && schema.Indexes.Any(index =>
             index.Format.Table == key.Table && index.Definition.Columns.Any(column => column.Names[^1] == value.Name)))
         {
             throw Refusal($"{key} has an indexed value at {value}, which its setter discards.");
@@ -119,7 +119,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
         try
         {
             var values = SkippedIn(key, row, format, json, new RowWriters(TableHistory.Of(before, format, json), row));
-            foreach (var value in values.Where(each => each.Json is not null || (mayOmit && !each.HasSetter)))
+            foreach (var value in values.Where(each => each.Json is not null || (mayOmit && !ModelOf(each).IsDerived)))
             {
                 value.IsShadowed = value.Differs && IsDoubtful(key, format, value.Owner.Place, ModelOf(value));
             }

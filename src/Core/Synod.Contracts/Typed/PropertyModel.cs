@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Reflection.Metadata;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -47,7 +48,9 @@ internal sealed class PropertyModel
         Setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
         Field = FieldOf(property);
         Role = FindRole();
-        IsDerived = Role == PropertyRole.Stored && !HasField && !IsRequired && WritesAllFields(owner);
+        var canBeDerived = Role == PropertyRole.Stored && !HasField && !IsRequired;
+        HasEmptySetter = canBeDerived && property.AssociatedParameter is null && IsEmpty(Setter);
+        IsDerived = HasEmptySetter || (canBeDerived && WritesAllFields(owner));
     }
 
     public JsonPropertyInfo Property { get; }
@@ -66,6 +69,9 @@ internal sealed class PropertyModel
 
     /// <summary>Whether it has a setter, although its value can only come from other stored properties.</summary>
     public bool IsDerived { get; }
+
+    /// <summary>Whether its setter certainly does nothing. A native application cannot know that.</summary>
+    public bool HasEmptySetter { get; }
 
     public bool IsCalculated => IsDerived || Role == PropertyRole.Calculated;
 
@@ -111,12 +117,15 @@ internal sealed class PropertyModel
     public static IEnumerable<PropertyModel> AllOf(JsonTypeInfo owner) =>
         owner.Properties.Where(static property => !property.IsExtensionData).Select(property => Of(property, owner));
 
-    /// <summary>Lets the serializer use the setters that generated code cannot reach.</summary>
-    public static void OpenPrivateSetters(JsonTypeInfo owner)
+    /// <summary>
+    /// Lets the serializer use the setters that generated code cannot reach. It skips the value for an empty setter,
+    /// so that this can be an <see cref="UncertainMark"/>.
+    /// </summary>
+    public static void AdjustSetters(JsonTypeInfo owner)
     {
-        foreach (var model in AllOf(owner).Where(static each => each.HasPrivateSetter))
+        foreach (var model in AllOf(owner).Where(static each => each.HasEmptySetter || each.HasPrivateSetter))
         {
-            model.Property.Set = model.Set;
+            model.Property.Set = model.HasEmptySetter ? null : model.Set;
         }
     }
 
@@ -127,6 +136,11 @@ internal sealed class PropertyModel
     private static FieldInfo? FieldOf(JsonPropertyInfo property) =>
         property.DeclaringType.GetFields(StateJson.DeclaredFields)
             .FirstOrDefault(each => StateJson.Stores(property, each));
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The trimmed body is the one that would run.")]
+    private static bool IsEmpty(MethodInfo? setter) => RuntimeFeature.IsDynamicCodeCompiled
+        && setter?.GetMethodBody()?.GetILAsByteArray() is { } code
+        && Array.TrueForAll(code, static each => (ILOpCode)each is ILOpCode.Nop or ILOpCode.Ret);
 
     /// <summary>False if no field is visible, because trimming can hide them.</summary>
     private static bool WritesAllFields(JsonTypeInfo owner) =>

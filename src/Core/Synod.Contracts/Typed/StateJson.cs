@@ -28,7 +28,7 @@ internal sealed partial class StateJson
         _options = new JsonSerializerOptions(context.Options)
         {
             TypeInfoResolver = JsonTypeInfoResolver.Combine(context, Basics.Default).WithAddedModifier(Guard)
-                .WithAddedModifier(PropertyModel.OpenPrivateSetters),
+                .WithAddedModifier(PropertyModel.AdjustSetters),
             // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,

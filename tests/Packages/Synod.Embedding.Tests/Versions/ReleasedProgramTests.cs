@@ -75,6 +75,34 @@ public sealed partial class ReleasedProgramTests
     }
 
     [Fact]
+    public void A_getter_must_not_mask_a_stored_text()
+    {
+        Masked.IsHidden = false;
+        _rows.Run<Ledger<Masked>>(static s => s.Bills["a"] = new() { Name = "Ann" });
+        Masked.IsHidden = true;
+        Assert.Contains("$.Name", Assert.Throws<StateFormatException>(Read<Masked>).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_empty_setter_keeps_its_value_beside_an_ignored_field()
+    {
+        Update<Countdown, Countdown>("""{"Day":9,"Left":8}""");
+        Assert.Equal(4, Read<Countdown>().Left);
+        _rows.Run<Ledger<Countdown>>(static s => s.Bills["a"] = s.Bills["a"] with { Day = 10 });
+        Assert.Equal("""{"Day":10,"Left":8}""", _rows.JsonOf("a").ToJsonString());
+    }
+
+    [Fact]
+    public void An_item_with_an_empty_setter_and_an_outdated_value_can_be_edited_again_and_again()
+    {
+        Update<List<Countdown>, List<Countdown>>("""[{"Day":9,"Left":8}]""");
+        _rows.Run<Ledger<List<Countdown>>>(static s => s.Bills["a"][0] = new(10));
+        _rows.Run<Ledger<List<Countdown>>>(static s => s.Bills["a"][0] = new(11));
+        Assert.Equal(6, Read<List<Countdown>>()[0].Left);
+        Assert.Equal("""[{"Day":11,"Left":["$uncertain",[8]]}]""", _rows.JsonOf("a").ToJsonString());
+    }
+
+    [Fact]
     public void A_setter_may_normalize_an_earlier_value()
     {
         Update<Contact, Contact>("""{"Code":"ann","Note":""}""");
@@ -142,6 +170,21 @@ public sealed partial class ReleasedProgramTests
         public string? Hint { get; set; }
     }
 
+    internal sealed class Masked
+    {
+        public static bool IsHidden { get; set; }
+
+        public string? Name { get => IsHidden ? "***" : field; set; }
+    }
+
+    internal sealed record Countdown(int Day)
+    {
+        public int Left { get => Day - 5; set => _ = value; }
+
+        [JsonIgnore]
+        public string? Hint { get; set; }
+    }
+
     internal sealed class Contact(string code)
     {
         public string Code { get; } = code.ToUpperInvariant();
@@ -170,6 +213,8 @@ public sealed partial class ReleasedProgramTests
     [JsonSerializable(typeof(Deadline))]
     [JsonSerializable(typeof(Contact))]
     [JsonSerializable(typeof(Money))]
+    [JsonSerializable(typeof(Masked))]
+    [JsonSerializable(typeof(List<Countdown>))]
     [JsonSerializable(typeof(Offer))]
     [JsonSerializable(typeof(PlainOffer))]
     [JsonSerializable(typeof(Overwriting))]

@@ -53,7 +53,7 @@ public sealed partial class ShadowedItemTests
     }
 
     [Fact]
-    public void A_setter_that_discards_refuses_an_uncertain_change()
+    public void A_setter_that_only_checks_its_value_refuses_an_uncertain_change()
     {
         _rows.Put("a", Lines);
         Change<DiscardingLine>(static lines => [lines[1], lines[0]]);
@@ -136,7 +136,7 @@ public sealed partial class ShadowedItemTests
 
     internal sealed record DiscardingLine(int Id, int Net)
     {
-        public int Gross { get => 2 * Net; set => _ = value; }
+        public int Gross { get => 2 * Net; set => ArgumentOutOfRangeException.ThrowIfNegative(value); }
     }
 
     [JsonSerializable(typeof(Act))]
