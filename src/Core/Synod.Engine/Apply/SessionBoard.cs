@@ -15,7 +15,6 @@ internal sealed class SessionBoard(NodeOptions options)
     private ulong _answeredBelow = 1;
     private ulong _appliedUpTo;
     private ulong _stalledAt;
-    private bool _hasDamagedValues;
     private long _appliedBytes;
     private long _readsEnded;
     private long _linkProgressTicks;
@@ -84,13 +83,6 @@ internal sealed class SessionBoard(NodeOptions options)
     {
         get => Volatile.Read(ref _stalledAt);
         set => Volatile.Write(ref _stalledAt, value);
-    }
-
-    /// <summary>Whether a value of the state is known to be damaged.</summary>
-    public bool HasDamagedValues
-    {
-        get => Volatile.Read(ref _hasDamagedValues);
-        set => Volatile.Write(ref _hasDamagedValues, value);
     }
 
     /// <summary>The number of linearizable reads that have ended at the apply actor.</summary>

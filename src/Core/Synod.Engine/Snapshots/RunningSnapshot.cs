@@ -21,6 +21,9 @@ internal sealed class RunningSnapshot(
 
     public Slot Slot { get; } = cursor.Slot;
 
+    /// <summary>The numbers of the files that the snapshot names.</summary>
+    public IReadOnlyList<uint> ValueFiles { get; } = [.. cursor.ValueFiles];
+
     /// <summary>The bytes of the decrees between the snapshot before and this one.</summary>
     public required long DecreeBytes { get; init; }
 

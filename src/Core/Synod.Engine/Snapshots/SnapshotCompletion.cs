@@ -39,7 +39,7 @@ internal sealed class SnapshotCompletion(IDisk disk, SnapshotFile file, ValueFil
                 copied = position;
                 if (_values.Read(place, into.Take(place.Length)) is { } damage)
                 {
-                    files.Suspect(place.File); // The present state may need the value too.
+                    files.NamedDamage.Report(place.File); // The present state may need the value too.
                     throw SnapshotChunkReader.Damaged(damage);
                 }
             }

@@ -3,6 +3,7 @@ using Synod.Engine.Apply;
 using Synod.Engine.Log;
 using Synod.Paxos;
 using Synod.Storage.Snapshots;
+using Synod.Storage.Values;
 
 namespace Synod.Engine.Snapshots;
 
@@ -21,13 +22,8 @@ internal sealed class SnapshotExchange
     private readonly SnapshotTarget _target;
     private readonly CopyDemand? _copy;
     private readonly JournalRepair _repair;
+    private readonly NamedDamage? _damage;
     private Slot _installed;
-
-    /// <summary>
-    /// A snapshot was given up while a value is damaged, so none is offered until the repair. Otherwise each fetch
-    /// would cost another one, and their files would fill the disk.
-    /// </summary>
-    private bool _withholdsOffers;
 
     public SnapshotExchange(
         NodeContext node, LogHost host, SnapshotBoard board, SnapshotMailboxes files, SnapshotFile newest)
@@ -38,6 +34,7 @@ internal sealed class SnapshotExchange
         _board = board;
         _copy = node.State.Stored is null ? null : board.Copy;
         _repair = new JournalRepair(host, board, node.Wakes.Apply);
+        _damage = node.State.Filed?.Files?.NamedDamage;
         _files = files;
         _observer = node.Observer;
         _source = new SnapshotSource(node.Options, node.Peers, files.Reads) { Newest = newest };
@@ -97,7 +94,6 @@ internal sealed class SnapshotExchange
             Take(now, e);
             _repair.Take(now, e);
         }
-        _withholdsOffers &= _sessions.HasDamagedValues;
         _repair.Turn(now);
         _board.Copy.Turn(now);
         while (_board.Built.TryTake(out var report))
@@ -144,7 +140,8 @@ internal sealed class SnapshotExchange
 
     private void OfferTo(NodeId peer)
     {
-        if (!_withholdsOffers)
+        // Otherwise each failed fetch would cost another snapshot, and their files would fill the disk.
+        if (_damage is not { SpoilsSnapshot: true })
         {
             _source.Offer(peer);
         }
@@ -169,7 +166,6 @@ internal sealed class SnapshotExchange
                 _source.Newest = e.Newest;
                 _observer.Snapshot(
                     new SnapshotNotice(SnapshotNoticeKind.Rotten, e.File.Slot, e.File.Bytes, Text: e.Text));
-                _withholdsOffers = true;
                 _board.NewestSound = e.Newest.Slot;
                 _board.IsOwnWanted = true;
                 break;

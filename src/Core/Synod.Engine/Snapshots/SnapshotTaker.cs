@@ -27,9 +27,13 @@ internal sealed class SnapshotTaker(
     /// </summary>
     private static readonly TimeSpan ReleaseAfter = TimeSpan.FromSeconds(30);
 
+    /// <summary>The least time between two snapshots after a repair, because the disk may refuse each.</summary>
+    private static readonly TimeSpan ReplaceEvery = TimeSpan.FromSeconds(10);
+
     /// <summary>Null between two snapshots.</summary>
     private RunningSnapshot? _running;
     private bool _wasTried = !options.Snapshots.TriesFirst;
+    private Instant _replaceAt;
 
     // Where the log was when a snapshot was last due.
     private Slot _lookedAt = newest.Slot;
@@ -115,9 +119,21 @@ internal sealed class SnapshotTaker(
     /// <returns>When the next turn is due.</returns>
     public Instant Turn(Instant now, ReplicatedState state)
     {
+        var damage = state.Filed?.Files?.NamedDamage;
         if (_running is { HasPosted: true } posted && board.OwnEnded >= posted.Slot)
         {
-            End(posted, isDurable: board.OwnDurable >= posted.Slot);
+            var isDurable = board.OwnDurable >= posted.Slot;
+            End(posted, isDurable);
+            if (isDurable)
+            {
+                damage?.SnapshotTaken(posted.ValueFiles);
+            }
+        }
+        if (!IsTaking && state.FitsIntoSnapshot && damage is { EndsWithNextSnapshot: true } && now >= _replaceAt)
+        {
+            // It waits for no new slot, because the next decree may need the peer that waits for this snapshot.
+            _replaceAt = now + ReplaceEvery;
+            Begin(state);
         }
         var isWanted = (board.IsOwnWanted && state.AppliedUpTo > board.NewestSound)
             || (board.Copy.IsWanted && state.AppliedUpTo > Slot.Zero) || IsWantedForValues(now, state);

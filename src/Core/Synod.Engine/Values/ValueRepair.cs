@@ -67,7 +67,6 @@ internal sealed class ValueRepair(NodeContext node)
             AskForNext(now, state, files, awaited);
         }
 
-        node.Sessions.HasDamagedValues = files.Damaged.Count > 0;
         return _asked is null ? Instant.Never : RepeatAt;
     }
 

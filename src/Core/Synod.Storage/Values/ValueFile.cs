@@ -32,11 +32,20 @@ internal sealed class ValueFile(uint number)
     /// <summary>Whether a part of the file may be damaged, so that its values must move to another one.</summary>
     public bool IsSuspect { get; set; }
 
+    /// <summary>Whether a value has failed a read. A suspect file can also be damaged only in unused bytes.</summary>
+    public bool HasDamagedValue { get; private set; }
+
     /// <summary>Whether an empty file beside this one makes a start verify its values.</summary>
     public bool IsMarked { get; set; }
 
     /// <summary>Whether the start has taken a snapshot in spite of damage in this file.</summary>
     public bool WasDamagedAtStart { get; set; }
+
+    public void NoteDamagedValue()
+    {
+        HasDamagedValue = true;
+        IsSuspect = true;
+    }
 
     public static string NameOf(uint number) => NumberedName.Of(Prefix, number);
 

@@ -6,7 +6,7 @@ namespace Synod.Storage.Values;
 /// <summary>
 /// The files of values in a data directory, for all states of one node. One file is written at a time, in the
 /// background. A file is deleted when neither a state nor a snapshot needs it. See decision 0049. Only
-/// <see cref="Suspect"/> may be called outside the apply actor.
+/// <see cref="NamedDamage"/> may be used outside the apply actor.
 /// </summary>
 internal sealed class ValueFiles
 {
@@ -27,7 +27,6 @@ internal sealed class ValueFiles
     private ValueFile? _writing;
     private byte[] _buffer = [];
     private uint _lastNumber;
-    private uint _suspect;
     private ulong _requestId;
     private ulong _writeId;
     private int _requests;
@@ -41,6 +40,7 @@ internal sealed class ValueFiles
     {
         (_disk, _reader, Retention) = (disk, new ValueReader(disk), new ValueRetention(disk));
         _scrub = new ValueScrub(_reader, verifyEvery);
+        NamedDamage = new NamedDamage(_files, Retention);
         foreach (var name in disk.List())
         {
             if (ValueFile.TryParse(name, out var number, out var isMark))
@@ -52,6 +52,8 @@ internal sealed class ValueFiles
     }
 
     public ValueRetention Retention { get; }
+
+    public NamedDamage NamedDamage { get; }
 
     public ValueCache Cache { get; } = new();
 
@@ -180,9 +182,6 @@ internal sealed class ValueFiles
         Damaged.Clear();
     }
 
-    /// <summary>Reports a file in which another reader has found damage. Any thread may call it.</summary>
-    public void Suspect(uint file) => Volatile.Write(ref _suspect, file);
-
     /// <summary>Returns memory for the next file. No file may be in progress.</summary>
     /// <param name="bytes">The least length.</param>
     /// <param name="keptBytes">The length of the buffer that is used again.</param>
@@ -269,11 +268,7 @@ internal sealed class ValueFiles
         if (now >= _sweepAt)
         {
             _sweepAt = now + SweepEvery;
-            if (_files.TryGetValue(Interlocked.Exchange(ref _suspect, 0), out var suspect))
-            {
-                suspect.IsSuspect = true;
-            }
-
+            NamedDamage.Update();
             UpdateRetention();
             Sweep();
         }
@@ -335,7 +330,7 @@ internal sealed class ValueFiles
 
     private DamagedValue NoteDamage(ValuePlace place, ReadOnlySpan<byte> key, long revision, string damage)
     {
-        _files[place.File].IsSuspect = true;
+        _files[place.File].NoteDamagedValue();
         if (Lost.Concat(Damaged).FirstOrDefault(known => known.Place == place) is not { } value)
         {
             value = new(new ValueName(key.ToArray(), revision, place.Length, place.Checksum), place, damage);
