@@ -11,10 +11,16 @@ internal sealed class SnapshotDownload(
 {
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The longest time for which the pieces so far justify waiting for the peer.</summary>
+    private static readonly TimeSpan InterruptionMax = TimeSpan.FromSeconds(30);
+
     private const int SilencesMax = 8;
 
     /// <summary>The most pieces that are requested and have not arrived. With one, a long link would be idle.</summary>
     private const int PiecesAheadMax = SnapshotMailboxes.PiecesMax - 2;
+
+    /// <summary>The same for a short link. The second piece shows at once that the first one is lost.</summary>
+    private const int PiecesAheadMin = 2;
 
     private readonly ByteWriter _packet = new(64);
 
@@ -24,6 +30,12 @@ internal sealed class SnapshotDownload(
     /// <summary>The length of the peer's pieces; 0 until the first one arrives.</summary>
     private int _pieceBytes;
     private int _silences;
+
+    /// <summary>Whether a later piece has shown that the next one is lost.</summary>
+    private bool _hasGap;
+
+    /// <summary>The time from the offer to the last piece. A new fetch would spend it again.</summary>
+    private TimeSpan _spent;
 
     public NodeId From => from;
 
@@ -46,8 +58,15 @@ internal sealed class SnapshotDownload(
 
     private LinkDelay Delay => peers.DelayOf(from, PeerLane.Bulk);
 
-    public bool IsNext(NodeId sender, in SnapshotPacket piece) =>
-        sender == from && piece.Slot == Slot && piece.Offset == Received && piece.Length == Length;
+    /// <summary>A piece after the next one has arrived. A link keeps the order, so the next one is lost.</summary>
+    public void FillGap(Instant now)
+    {
+        if (!_hasGap)
+        {
+            _hasGap = true;
+            AskForNext(now);
+        }
+    }
 
     /// <summary>The next piece has arrived.</summary>
     public void Advance(Instant now, int bytes)
@@ -57,12 +76,21 @@ internal sealed class SnapshotDownload(
         _askedUpTo = Math.Max(_askedUpTo, Received);
         _pieceBytes = bytes;
         _silences = 0;
+        _hasGap = false;
+        _spent = now - begunAt;
     }
 
     public bool IsOverdue(Instant now) => !IsWhole && now - ActiveAt >= AskAgainAfter + Delay.BeforeReplace;
 
-    /// <returns>False if the peer has been silent too often.</returns>
-    public bool TryExcuseSilence() => ++_silences < SilencesMax;
+    /// <summary>Whether the peer has been silent for less time than a new fetch would need to come as far.</summary>
+    public bool IsWorthWaiting(Instant now)
+    {
+        var silence = now - (begunAt + _spent);
+        return silence < _spent && silence < InterruptionMax;
+    }
+
+    /// <returns>False if the peer has been silent too often and too long.</returns>
+    public bool TryExcuseSilence(Instant now) => ++_silences < SilencesMax || IsWorthWaiting(now);
 
     /// <summary>Asks only for the next piece, because any requests for later ones are probably lost too.</summary>
     public void AskForNext(Instant now)
@@ -76,8 +104,7 @@ internal sealed class SnapshotDownload(
     /// <param name="room">The pieces that this node can take. It would drop further ones, and ask again late.</param>
     public void AskAhead(Instant now, int room)
     {
-        // A link without a measured round trip gets one request at a time.
-        long pieces = Math.Min(room, Delay.RoundTrip > TimeSpan.Zero ? PiecesAheadMax : 1);
+        long pieces = Math.Min(room, Delay.RoundTrip > TimeSpan.Zero ? PiecesAheadMax : PiecesAheadMin);
         while (_askedUpTo < Math.Min(Length, Received + (pieces * _pieceBytes)))
         {
             Ask(now);

@@ -75,14 +75,14 @@ internal sealed class SnapshotExchange
                 _target.Take(now, from, packet);
                 break;
             default:
-                _target.Lost(now, from, packet.Slot, "the peer does not have it any more");
+                _target.Gone(now, from, packet.Slot);
                 break;
         }
         return true;
     }
 
     /// <summary>The bulk lane to a peer was closed.</summary>
-    public void LinkDown(Instant now, NodeId peer) => _target.Lost(now, peer, Slot.Zero, "the link was lost");
+    public void LinkDown(Instant now, NodeId peer) => _target.LinkDown(now, peer);
 
     /// <summary>One turn. Called before the replica ends its turn.</summary>
     /// <returns>When the next turn is due.</returns>

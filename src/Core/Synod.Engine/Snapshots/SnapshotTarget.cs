@@ -7,8 +7,8 @@ namespace Synod.Engine.Snapshots;
 
 /// <summary>
 /// Fetches a peer's snapshot piece by piece. Each piece goes to a file, and to the state that is being built. The core
-/// installs the snapshot only after the state is complete and the file durable. After any failure everything is
-/// discarded, and the next offer starts again.
+/// installs the snapshot only after the state is complete and the file durable. A fetch outlasts a short absence of
+/// its peer. After any other failure everything is discarded, and the next offer starts again.
 /// </summary>
 internal sealed class SnapshotTarget(
     NodeOptions options, IPeers peers, INodeObserver observer, Mailbox<SnapshotPiece> files,
@@ -28,6 +28,9 @@ internal sealed class SnapshotTarget(
     public static readonly TimeSpan EndPatience = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RestAfterFailure = TimeSpan.FromSeconds(5);
 
+    /// <summary>In this time, the replica has asked all peers for the decrees after a snapshot.</summary>
+    private static readonly TimeSpan SourcePatienceMax = TimeSpan.FromSeconds(5);
+
     /// <summary>A fetch passes these stages in their order.</summary>
     private enum Stage
     {
@@ -46,6 +49,9 @@ internal sealed class SnapshotTarget(
     private SnapshotDownload? _download;
     private Stage _stage;
     private Instant _restUntil;
+
+    /// <summary>The peer whose snapshot was installed last, and until when the offers of others are ignored.</summary>
+    private (NodeId Peer, Instant Until) _lastSource;
 
     // These three are what is left of an abandoned fetch. The next one waits for them.
     private Slot _dropFile;
@@ -74,6 +80,10 @@ internal sealed class SnapshotTarget(
         {
             return;
         }
+        if (now < _lastSource.Until && from != _lastSource.Peer)
+        {
+            return; // The source keeps the decrees after its snapshot, and they cost less than a second one.
+        }
         _download = new SnapshotDownload(options.ClusterId, peers, from, offer, now);
         _stage = Stage.Building;
         observer.Snapshot(new SnapshotNotice(SnapshotNoticeKind.Fetching, offer.Slot, offer.Length, Peer: from));
@@ -83,27 +93,42 @@ internal sealed class SnapshotTarget(
     /// <summary>Takes a piece. Without room for it, the piece is requested again.</summary>
     public void Take(Instant now, NodeId from, in SnapshotPacket piece)
     {
-        if (_download is not { } download || !download.IsNext(from, piece) || Room <= 0)
+        if (_download is not { } download || from != download.From || piece.Slot != download.Slot || Room <= 0)
         {
             return;
         }
-        var part = new SnapshotPiece(SnapshotOrigin.Peer, piece.Slot, piece.Offset, piece.Bytes, SnapshotStep.Piece);
-        if (!files.TryPost(part))
+        if (piece.Length != download.Length)
         {
-            return; // The apply actor has filled the queue in the meantime.
+            Gone(now, from, piece.Slot); // The peer has replaced it by another one of the same slot.
         }
-        download.Advance(now, piece.Bytes.Length);
-        var posted = building.TryPost(part with { Step = download.IsWhole ? SnapshotStep.Last : SnapshotStep.Piece });
-        Check.That(posted); // Only this object posts there, and there was room.
-        download.AskAhead(now, Room);
+        else if (piece.Offset > download.Received)
+        {
+            download.FillGap(now);
+        }
+        else if (piece.Offset == download.Received)
+        {
+            Store(now, download, piece);
+        }
     }
 
-    /// <summary>The peer no longer has the snapshot, or cannot be reached.</summary>
-    public void Lost(Instant now, NodeId from, Slot slot, string why)
+    /// <summary>A peer no longer has its snapshot of a slot.</summary>
+    public void Gone(Instant now, NodeId from, Slot slot)
     {
-        if (_download is { IsWhole: false } && from == _download.From && (slot == Slot.Zero || slot == _download.Slot))
+        if (_download is { IsWhole: false } && from == _download.From && slot == _download.Slot)
         {
-            Abandon(now, why);
+            Abandon(now, "the peer does not have it any more");
+        }
+    }
+
+    /// <summary>
+    /// The link to a peer was closed. If the peer comes back with another snapshot of the same slot and length, the
+    /// chain of checksums refuses the mixture.
+    /// </summary>
+    public void LinkDown(Instant now, NodeId peer)
+    {
+        if (_download is { IsWhole: false } && peer == _download.From && !_download.IsWorthWaiting(now))
+        {
+            Abandon(now, "the link was lost");
         }
     }
 
@@ -173,7 +198,7 @@ internal sealed class SnapshotTarget(
         else if (download.IsOverdue(now))
         {
             var isThisNodeSlow = Room <= 0 || !isHeard;
-            if (isThisNodeSlow || download.TryExcuseSilence())
+            if (isThisNodeSlow || download.TryExcuseSilence(now))
             {
                 download.AskForNext(now);
             }
@@ -197,7 +222,9 @@ internal sealed class SnapshotTarget(
     /// <summary>The core has installed the snapshot.</summary>
     public void Installed(Instant now)
     {
-        Check.That(_stage == Stage.Durable);
+        Check.That(_download is not null && _stage == Stage.Durable);
+        var took = now - _download.BegunAt;
+        _lastSource = (_download.From, Instant.Min(now + took, now + SourcePatienceMax));
         End(now, SnapshotNoticeKind.Installed, why: null);
     }
 
@@ -213,6 +240,19 @@ internal sealed class SnapshotTarget(
         {
             slot = Slot.Zero;
         }
+    }
+
+    private void Store(Instant now, SnapshotDownload download, in SnapshotPacket piece)
+    {
+        var part = new SnapshotPiece(SnapshotOrigin.Peer, piece.Slot, piece.Offset, piece.Bytes, SnapshotStep.Piece);
+        if (!files.TryPost(part))
+        {
+            return; // The apply actor has filled the queue in the meantime.
+        }
+        download.Advance(now, piece.Bytes.Length);
+        var posted = building.TryPost(part with { Step = download.IsWhole ? SnapshotStep.Last : SnapshotStep.Piece });
+        Check.That(posted); // Only this object posts there, and there was room.
+        download.AskAhead(now, Room);
     }
 
     private void Fail(Instant now, string why)

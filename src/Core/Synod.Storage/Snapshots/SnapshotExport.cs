@@ -23,14 +23,18 @@ internal sealed class SnapshotExport(Paxos.NodeId peer, SnapshotFile file, Func<
     /// <summary>Whether the peer waits for a piece.</summary>
     public bool IsAsked => _pieces.Exists(static piece => piece.IsAsked);
 
-    /// <summary>Takes a request. One for earlier bytes is ignored, and so is one that follows a lost request.</summary>
+    /// <summary>Whether a request is near the last pieces. Any other one needs a new export.</summary>
+    public bool Reaches(in SnapshotRead read) => _pieces is [var first, ..] && read.Offset >= first.Offset
+        && read.Offset < _pieces[^1].End + ((long)SnapshotMailboxes.PiecesMax * read.BytesMax);
+
+    /// <summary>Takes a request. It also stands for the requests before it that were lost.</summary>
     public void Ask(in SnapshotRead read)
     {
         var offset = read.Offset;
-        if (_pieces is [] || (offset == _pieces[^1].End && !(IsFull && _pieces[0].IsAsked)))
+        for (var at = _pieces is [] ? offset : _pieces[^1].End; at <= offset && HasRoom; at = _pieces[^1].End)
         {
             _pieces.RemoveRange(0, IsFull ? 1 : 0);
-            _pieces.Add(new Piece(offset, new byte[Math.Min(read.BytesMax, file.WholeBytes - offset)]));
+            _pieces.Add(new Piece(at, new byte[Math.Min(read.BytesMax, file.WholeBytes - at)]) { IsAsked = true });
         }
 
         _pieces.Find(piece => piece.Offset == offset)?.IsAsked = true;
@@ -56,6 +60,8 @@ internal sealed class SnapshotExport(Paxos.NodeId peer, SnapshotFile file, Func<
     }
 
     private bool IsFull => _pieces.Count == SnapshotMailboxes.PiecesMax;
+
+    private bool HasRoom => !IsFull || !_pieces[0].IsAsked;
 
     internal sealed record Piece(long Offset, byte[] Bytes)
     {

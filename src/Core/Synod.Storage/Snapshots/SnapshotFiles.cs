@@ -274,8 +274,7 @@ public sealed class SnapshotFiles
 
     private SnapshotExport ExportOf(SnapshotRead read, SnapshotFile file)
     {
-        _exports.RemoveAll(
-            old => old.Peer == read.Reader && (old.File != file || (read.Offset == 0 && old.Offset > 0)));
+        _exports.RemoveAll(old => old.Peer == read.Reader && (old.File != file || !old.Reaches(read)));
         if (_exports.Find(export => export.Peer == read.Reader) is not { } found)
         {
             _exports.Add(found = new SnapshotExport(read.Reader, file, Complete!(file)));

@@ -3,6 +3,7 @@ using System.Text;
 using Synod.Contracts;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
+using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.Paxos;
@@ -159,7 +160,11 @@ internal sealed class WholeNode
 
         public List<NodeId> LinksDown { get; } = [];
 
+        public List<SnapshotNotice> Snapshots { get; } = [];
+
         public int RequestsFailed { get; private set; }
+
+        public void Snapshot(in SnapshotNotice notice) => Snapshots.Add(notice);
 
         public void RequestFailed(Exception exception) => RequestsFailed++;
 

@@ -67,7 +67,7 @@ public sealed class SnapshotTargetTests
         Take(offset);
         Assert.Equal(SnapshotMailboxes.PiecesMax, _files.Pieces.Count);
         Assert.True(_files.Pieces.TryTake(out _) && _board.Building.TryTake(out _));
-        Wait(8);
+        Wait(100);
         Assert.False(_target.IsActive); // Now it is the peer.
     }
 
@@ -153,10 +153,83 @@ public sealed class SnapshotTargetTests
         Assert.Equal(new Slot(9), _target.Ready);
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(10, 10)]
+    [InlineData(90, 30)]
+    public void A_lost_peer_is_awaited_as_long_as_its_pieces_have_taken(int secondsFetched, int secondsAwaited)
+    {
+        FetchFor(secondsFetched);
+        var lostAt = _now;
+
+        _target.LinkDown(_now, Source);
+        for (var pauses = 0; _target.IsActive && pauses < 1000; pauses++)
+        {
+            Wait(1);
+        }
+
+        Assert.Equal(secondsAwaited, (_now - lostAt).TotalSeconds);
+    }
+
+    [Fact]
+    public void A_piece_of_another_snapshot_of_the_same_slot_ends_the_fetch()
+    {
+        FetchFor(seconds: 10);
+
+        _target.Take(_now, Source, Packet(SnapshotMessageKind.Piece, 10, [1]) with { Length = 99 });
+
+        Assert.False(_target.IsActive);
+    }
+
+    [Fact]
+    public void A_lost_piece_is_requested_once_as_soon_as_later_ones_arrive()
+    {
+        List<long> asked = [];
+        _peers.OnSent = (_, frame) => asked.Add(SnapshotPacket.TryRead(frame, Cluster, out var p) ? p.Offset : -1);
+
+        Take(0);
+        Take(2);
+        Take(2);
+        Assert.Equal([1, 2, 1], asked);
+
+        Take(1);
+        Take(3);
+        Assert.Equal([1, 2, 1, 2, 3, 2], asked);
+    }
+
+    [Theory]
+    [InlineData(2, 0, true)]
+    [InlineData(3, 4, false)]
+    [InlineData(3, 5, true)]
+    public void After_a_snapshot_its_source_gets_time_to_send_the_decrees(uint peer, int seconds, bool isFetched)
+    {
+        FetchFor(seconds: 100);
+        _target.Built(_now, new BuildReport(new Slot(9), null));
+        Wait(1);
+        _target.FileIsDurable(new Slot(9));
+        _target.Installed(_now);
+
+        var offer = Packet(SnapshotMessageKind.Offer, 0, []) with { Slot = new Slot(20) };
+        _target.Offered(_now + TimeSpan.FromSeconds(seconds), new NodeId(peer), offer);
+
+        Assert.Equal(isFetched, _target.IsActive);
+    }
+
     private static SnapshotPacket Packet(SnapshotMessageKind kind, long offset, byte[] bytes) =>
         new(kind, Cluster, new Slot(9), offset, 100, bytes);
 
     private void Take(long offset) => _target.Take(_now, Source, Packet(SnapshotMessageKind.Piece, offset, [1]));
+
+    /// <summary>One byte arrives each second.</summary>
+    private void FetchFor(int seconds)
+    {
+        for (var offset = 0; offset < seconds; offset++)
+        {
+            Wait(4);
+            Take(offset);
+            Assert.True(_files.Pieces.TryTake(out _) && _board.Building.TryTake(out _));
+        }
+    }
 
     private void Wait(int pauses, bool isHeard = true)
     {
