@@ -116,6 +116,7 @@ internal sealed class RedisSuite : Suite
     [
         .. Lines.Select(static line => line.Split("; ")).Select(commands =>
             new Probe(commands[^1].Split(' ')[0], () => SendAsync(commands[^1]), () => ConnectAsync(commands[..^1]))),
+        new("A restart, keys of many ages", _cluster.RestartAsync, RenewKeysSlowlyAsync) { RunsOnce = true },
         new("A new voter", _cluster.AddVoterAsync) { RunsOnce = true },
         new("FLUSHDB", () => SendAsync("FLUSHDB")) { RunsOnce = true },
         new("FLUSHALL", () => SendAsync("FLUSHALL"), AddKeysAsync) { RunsOnce = true },
@@ -124,9 +125,22 @@ internal sealed class RedisSuite : Suite
     public override Task<IEnumerable<string>> OperationsAsync() =>
         Task.FromResult(CommandTable.All.Select(static command => command.Name.ToUpperInvariant()));
 
+    private IEnumerable<string> KeyWrites() =>
+        Enumerable.Range(0, _keys).Select(static i => $"SET key{i:D6} 1 EX 90000");
+
+    /// <summary>A simulated fill takes almost no time, so one age would describe all keys.</summary>
+    private async Task RenewKeysSlowlyAsync()
+    {
+        foreach (var pipeline in KeyWrites().Chunk(3))
+        {
+            await SendAsync(pipeline);
+            await _cluster.World.Routines.DelayAsync(TimeSpan.FromMilliseconds(60));
+        }
+    }
+
     private async Task AddKeysAsync()
     {
-        foreach (var pipeline in Enumerable.Range(0, _keys).Select(static i => $"SET key{i:D6} 1 EX 90000").Chunk(100))
+        foreach (var pipeline in KeyWrites().Chunk(100))
         {
             await SendAsync(pipeline);
         }
