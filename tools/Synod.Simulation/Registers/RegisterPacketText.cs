@@ -92,7 +92,7 @@ internal static class RegisterPacketText
             case MessageKind.AgesQuery:
                 return "";
             case MessageKind.Ages:
-                return $"{AgeRuns.TryRead(ref r)?.Count} runs";
+                return $"{AgeRunCodec.TryRead(ref r)?.Count} runs";
             case MessageKind.PreparePage:
                 return $"{MovePage.TryRead(ref r)?.Entries.Count} registers";
             case MessageKind.AcceptPage:

@@ -53,7 +53,7 @@ internal static class AgeMessages
 
     public static bool TryTakeRuns(RegisterContext context, NodeId from, ulong ticket, ref ByteReader reader)
     {
-        if (AgeRuns.TryRead(ref reader) is not { } runs)
+        if (AgeRunCodec.TryRead(ref reader) is not { } runs)
         {
             return false;
         }

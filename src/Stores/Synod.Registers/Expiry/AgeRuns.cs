@@ -1,6 +1,5 @@
 using System.Numerics;
 using Synod.Contracts;
-using Synod.Contracts.Messages;
 using Synod.Paxos;
 
 namespace Synod.Registers.Expiry;
@@ -18,8 +17,8 @@ internal readonly record struct AgeRun(ulong First, ulong Last, ulong Digest, Ti
 /// </summary>
 internal sealed class AgeRuns
 {
-    /// <summary>A message has at most 512 KiB. It omits the shortest runs.</summary>
-    private const int RunsMax = 16_384;
+    /// <summary>Limits a message. It omits the shortest runs.</summary>
+    public const int RunsMax = 16_384;
 
     /// <summary>One changed key makes the receiver ask for each key of its run.</summary>
     private const int RunKeysMax = 4096;
@@ -45,34 +44,6 @@ internal sealed class AgeRuns
 
     /// <summary>Orders stamps by their proposer, and then by their round.</summary>
     public static ulong PositionOf(ulong stamp) => BitOperations.RotateRight(stamp, ExpiryStamp.ProposerBits);
-
-    public static void Write(ByteWriter writer, List<AgeRun> runs)
-    {
-        writer.U32((uint)runs.Count);
-        foreach (var run in runs)
-        {
-            writer.U64(run.First);
-            writer.U64(run.Last);
-            writer.U64(run.Digest);
-            writer.U64((ulong)run.Least.Ticks);
-        }
-    }
-
-    /// <returns>Null if the runs are malformed.</returns>
-    public static List<AgeRun>? TryRead(ref ByteReader reader)
-    {
-        List<AgeRun> runs = [];
-        for (var left = reader.U32(); left > 0; left--)
-        {
-            var (first, last, digest, ticks) = (reader.U64(), reader.U64(), reader.U64(), reader.U64());
-            if (reader.IsBad || left > RunsMax || ticks > AgeMessages.TicksMax)
-            {
-                return null;
-            }
-            runs.Add(new AgeRun(first, last, digest, new TimeSpan((long)ticks)));
-        }
-        return reader.IsBad ? null : runs;
-    }
 
     /// <summary>The runs of this node, in order.</summary>
     public List<AgeRun> Describe()

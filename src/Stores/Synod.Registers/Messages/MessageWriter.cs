@@ -157,7 +157,7 @@ internal static class MessageWriter
     public static void AgesQuery(PacketOutbox outbox, ulong ticket) => Begin(outbox, MessageKind.AgesQuery, ticket);
 
     public static void Ages(PacketOutbox outbox, ulong ticket, List<AgeRun> runs) =>
-        AgeRuns.Write(Begin(outbox, MessageKind.Ages, ticket), runs);
+        AgeRunCodec.Write(Begin(outbox, MessageKind.Ages, ticket), runs);
 
     // The first round of a page is its ticket, because no node uses a round twice.
     public static ByteWriter OfPage(PacketOutbox outbox, MessageKind kind, MovePage page) =>

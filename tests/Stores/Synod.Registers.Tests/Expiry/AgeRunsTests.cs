@@ -1,3 +1,4 @@
+using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Expiry;
@@ -28,6 +29,50 @@ public sealed class AgeRunsTests
         var matched = new AgeRuns(ClockOf((1, 0), (2, 3_000_000), (3, 0), (5, 90_000), (6, 0)), Now).Match(runs);
 
         Assert.Equal([null, null, null, TimeSpan.FromMinutes(59), null], matched.Select(static each => each.Least));
+    }
+
+    [Fact]
+    public void A_run_travels_in_sixteen_bytes()
+    {
+        var clock = ClockOf([.. Enumerable.Range(1, 5000).Select(static i => (i * 500, i * 700))]);
+        var runs = new AgeRuns(clock, Now).Describe();
+
+        Assert.InRange(Encode(runs).Length, 1, 16 * runs.Count);
+        Assert.Equal(runs, Decode(Encode(runs)));
+    }
+
+    [Fact]
+    public void The_encoding_keeps_any_borders_and_rounds_counts_down()
+    {
+        var sent = TimeSpan.FromMicroseconds(1999);
+        List<AgeRun> runs = [new(5, 9, 1, sent), new(5, 5, 2, sent), new(10, ulong.MaxValue, ulong.MaxValue, sent)];
+
+        Assert.Equal(
+            runs.Select(static run => run with { Least = TimeSpan.FromMilliseconds(1) }), Decode(Encode(runs)));
+    }
+
+    [Fact]
+    public void Malformed_runs_are_refused()
+    {
+        var run = new AgeRun(1, 2, 3, TimeSpan.FromHours(1));
+        var bytes = Encode([run]);
+
+        Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(Decode(bytes[..length])));
+        Assert.Null(Decode(Encode([run with { Least = TimeSpan.MaxValue }])));
+        Assert.Null(Decode(Encode([.. Enumerable.Repeat(run, AgeRuns.RunsMax + 1)])));
+    }
+
+    private static byte[] Encode(List<AgeRun> runs)
+    {
+        var writer = new ByteWriter();
+        AgeRunCodec.Write(writer, runs);
+        return writer.Span.ToArray();
+    }
+
+    private static List<AgeRun>? Decode(byte[] bytes)
+    {
+        var reader = new ByteReader(bytes);
+        return AgeRunCodec.TryRead(ref reader);
     }
 
     private static ExpiryClock ClockOf(params (int Round, int AcceptedAtMilliseconds)[] keys)

@@ -115,7 +115,7 @@ internal sealed class RegisterDurabilityJudge
                 RequireVotes(_pages[(_to, ticket)], PageVotes.TryRead(ref reader)!);
                 return;
             case MessageKind.Ages:
-                AgeRuns.TryRead(ref reader);
+                AgeRunCodec.TryRead(ref reader);
                 return;
             case MessageKind.Horizons:
                 // The common horizon is a fact about the cluster, which stays true if this node forgets it.
