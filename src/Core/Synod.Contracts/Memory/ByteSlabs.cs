@@ -20,14 +20,13 @@ internal sealed class ByteSlabs
 
     /// <summary>Slabs of a small store are not pinned, because only a full collection frees pinned arrays.</summary>
     private const int UnpinnedBytesMax = 256 * 1024;
-    /// <summary>Long bytes that replace others get this part of their length as room to grow.</summary>
-    private const int RoomDivisor = 64;
 
     private const int OwnSlab = -1;
 
     private byte[][] _data = [[]];
     private Slab[] _slabs = [default];
     private readonly Stack<byte[]> _spare = new();
+    private readonly SpareArrays _replaced = new();
     private int _slabCount = 1;
     private int _vacantNumber;
     private readonly int[] _withRoom = new int[SizeClasses.Count];
@@ -55,6 +54,9 @@ internal sealed class ByteSlabs
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get => _data[bytes.Slab].AsSpan(bytes.Offset, bytes.Length);
     }
+
+    /// <inheritdoc cref="this[SlabRef]"/>
+    public ReadOnlyMemory<byte> MemoryOf(SlabRef bytes) => _data[bytes.Slab].AsMemory(bytes.Offset, bytes.Length);
 
     public SlabRef Store(ReadOnlySpan<byte> bytes)
     {
@@ -87,12 +89,12 @@ internal sealed class ByteSlabs
             Free(old);
             return Store(bytes);
         }
-        var room = bytes.Length / RoomDivisor;
-        var unused = _data[old.Slab].Length - bytes.Length;
-        if (unused < 0 || unused > 2 * room)
+        var array = _data[old.Slab];
+        if (!SpareArrays.Fits(array, bytes.Length))
         {
-            Free(old);
-            return FillOwn(AddSlab(OwnSlab, bytes.Length + room), bytes);
+            _data[old.Slab] = _replaced.Take(bytes.Length);
+            AllocatedBytes += _data[old.Slab].Length - array.Length;
+            _replaced.Return(array);
         }
         UsedBytes -= old.Length;
         return FillOwn(old.Slab, bytes);

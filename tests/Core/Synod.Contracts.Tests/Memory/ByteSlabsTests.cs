@@ -22,6 +22,57 @@ public class ByteSlabsTests
     }
 
     [Fact]
+    public void Long_bytes_that_double_and_halve_reuse_their_arrays()
+    {
+        var slabs = new ByteSlabs();
+        var bytes = new byte[400_000];
+        var stored = slabs.Replace(slabs.Store(bytes), bytes.AsSpan(0, 200_000));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        for (var round = 0; round < 10; round++)
+        {
+            stored = slabs.Replace(stored, bytes);
+            stored = slabs.Replace(stored, bytes.AsSpan(0, 200_000));
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+    }
+
+    [Fact]
+    public void Long_bytes_do_not_change_while_others_are_replaced()
+    {
+        var random = new Random(12);
+        var source = new byte[2 * ByteSlabs.SlabBytesMax];
+        random.NextBytes(source);
+        var slabs = new ByteSlabs();
+        var kept = new (SlabRef Ref, ReadOnlyMemory<byte> Bytes)[6];
+        for (var round = 0; round < 200; round++)
+        {
+            var place = random.Next(kept.Length);
+            var bytes = source.AsMemory(round, random.Next(5) * ByteSlabs.SlabBytesMax / 4);
+            kept[place] = (slabs.Replace(kept[place].Ref, bytes.Span), bytes);
+            Assert.All(kept, entry => Assert.True(slabs[entry.Ref].SequenceEqual(entry.Bytes.Span)));
+        }
+
+        Array.ForEach(kept, entry => slabs.Free(entry.Ref));
+        Assert.Equal(0, slabs.UsedBytes);
+        Assert.Equal(0, slabs.AllocatedBytes);
+    }
+
+    [Fact]
+    public void The_oldest_spare_array_is_dropped_above_the_limit()
+    {
+        const int Length = SpareArrays.BytesMax / 2;
+        var spare = new SpareArrays();
+        byte[][] arrays = [new byte[Length], new byte[Length], new byte[Length]];
+        Array.ForEach(arrays, spare.Return);
+
+        Assert.Same(arrays[2], spare.Take(Length));
+        Assert.Same(arrays[1], spare.Take(Length));
+        Assert.NotSame(arrays[0], spare.Take(Length));
+    }
+
+    [Fact]
     public void Stored_bytes_do_not_change_while_others_are_stored_and_freed()
     {
         var random = new Random(11);
