@@ -19,7 +19,9 @@ internal sealed class ChangeForwarding(
 
     /// <summary>Forwards the first changes that wait, if another node should propose them.</summary>
     /// <param name="key">The register.</param>
-    /// <param name="state">Its state in this node's acceptor, which shows whether other nodes change it.</param>
+    /// <param name="state">
+    /// Its state in this node's acceptor, which shows whether other nodes change it. No part of the value is kept.
+    /// </param>
     public bool TryForward(KeyProposer key, in RegisterState state)
     {
         var isShared = key.WasRefused || IsUsedByPeer(key, state);

@@ -47,7 +47,7 @@ internal sealed class RoundPhases(
     public void Begin(KeyProposer key, ulong persistedUpTo)
     {
         context.Memory.Reserve(key, 0);
-        var state = context.Acceptor.Find(key.Key.Span);
+        var state = context.Acceptor.Peek(key.Key.Span);
         key.Horizon = HorizonRule.OfPromise(state.AcceptedBallot, context.Horizons.State.Own);
         if (forwarding.TryForward(key, state))
         {
@@ -58,7 +58,17 @@ internal sealed class RoundPhases(
             key.Stage = Stage.BackingOff;
             table.Wait(key, context.Options.RefusalPatience);
         }
-        else if (application.NeedsAges(key, state.AcceptedValue))
+        else
+        {
+            BeginOwnRound(key, persistedUpTo);
+        }
+    }
+
+    private void BeginOwnRound(KeyProposer key, ulong persistedUpTo)
+    {
+        // The round needs a copy of the value, because the acceptor can take another one before the round ends.
+        var state = context.Acceptor.Find(key.Key.Span);
+        if (application.NeedsAges(key, state.AcceptedValue))
         {
             Prepare(key, state, persistedUpTo, mayBeConditional: false);
         }

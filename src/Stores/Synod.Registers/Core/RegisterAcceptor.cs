@@ -98,6 +98,18 @@ internal sealed class RegisterAcceptor(
         return StateOf(register) with { AcceptedValue = register.Accepted.IsNone ? null : Recent.CopyOf(register) };
     }
 
+    /// <summary>
+    /// Like <see cref="Find"/>, but without a copy. The caller must keep no part of the value, because the next change
+    /// of the register overwrites it.
+    /// </summary>
+    public RegisterState Peek(ReadOnlySpan<byte> key) => table.TryView(key, out var register)
+        ? StateOf(register) with { AcceptedValue = table.PeekValue(key) }
+        : _floor.Absent;
+
+    /// <summary>The transaction that must end before a register can be locked, durable or not.</summary>
+    public Ballot? ObstacleOf(ReadOnlySpan<byte> key) =>
+        RegisterContent.TransactionsOf(table.PeekValue(key)).Obstacle?.Transaction;
+
     /// <summary>The length of a register's value, durable or not.</summary>
     public int LengthOf(ReadOnlySpan<byte> key) => table.TryView(key, out var register) ? register.Value.Length : 0;
 

@@ -120,6 +120,14 @@ public sealed class RegisterTable
         return number != 0;
     }
 
+    /// <summary>The value of a register without a copy, or null. A change invalidates it.</summary>
+    internal Value? PeekValue(ReadOnlySpan<byte> key)
+    {
+        var number = _finder.Find(key);
+        return number == 0 || _entries[number].Accepted.IsNone
+            ? null : new Value(_bytes.MemoryOf(_entries[number].Value));
+    }
+
     /// <summary>Computes the bytes that a patch makes of its base. They are valid until the next call.</summary>
     /// <returns>False if the patch is malformed.</returns>
     internal bool TryResolve(in RegisterView register, in Patch patch, out ReadOnlyMemory<byte> value)

@@ -38,7 +38,7 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
         request.Deadline = deadline;
         var hash = KeyHash.Of(key.Span);
         exchange.RecoverIfAbandoned(key, obstacle, request.Blockage.Since, isAwaited: true);
-        if (exchange.StateOf(key.Span).Obstacle?.Transaction != obstacle.Transaction)
+        if (exchange.ObstacleOf(key.Span) != obstacle.Transaction)
         {
             _woken.Add(request);
             return;

@@ -209,6 +209,8 @@ internal sealed class TransactionExchange
     /// <summary>What this node's acceptor holds. It is a hint, because the value may be old or not chosen.</summary>
     public TransactionState StateOf(ReadOnlySpan<byte> key) => _acceptor.TransactionsOf(key);
 
+    public Ballot? ObstacleOf(ReadOnlySpan<byte> key) => _acceptor.ObstacleOf(key);
+
     /// <summary>The length of the value in this node's acceptor. It is a hint too.</summary>
     public int LengthOf(ReadOnlySpan<byte> key) => _acceptor.LengthOf(key);
 
