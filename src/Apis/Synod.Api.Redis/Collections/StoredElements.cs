@@ -7,6 +7,7 @@ namespace Synod.Api.Redis.Collections;
 internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, WorkBudget work)
 {
     private int? _count;
+    private (byte[] Name, int? Element)? _lastSearch;
 
     public byte[] Array { get; } = stored.Array ?? [];
 
@@ -26,8 +27,31 @@ internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, 
     public int After(int element) =>
         Entries.EndOfEntry(Array, hasValues ? Entries.EndOfEntry(Array, element) : element);
 
-    /// <summary>The element with a name, or null. The search skips from length to length.</summary>
+    /// <summary>The element with a name, or null.</summary>
     public int? Find(ReadOnlySpan<byte> name)
+    {
+        // Commands such as ZADD and HINCRBY read an element, and then replace it.
+        if (_lastSearch is not { } last || !name.SequenceEqual(last.Name))
+        {
+            _lastSearch = (name.ToArray(), Search(name));
+        }
+        return _lastSearch.Value.Element;
+    }
+
+    /// <summary>Lists all elements. The work was counted with <see cref="Count"/>.</summary>
+    public List<int> Decode()
+    {
+        work.Expect(Collection.EncodeSteps * Count);
+        var elements = new List<int>(Count + 1); // Most changes add one element.
+        for (var element = Start; element < End; element = After(element))
+        {
+            elements.Add(element);
+        }
+        return elements;
+    }
+
+    /// <summary>Skips from length to length.</summary>
+    private int? Search(ReadOnlySpan<byte> name)
     {
         var passedMax = work.Left / StepsPerElement;
         var passed = 0;
@@ -51,18 +75,6 @@ internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, 
         ArgumentOutOfRangeException.ThrowIfNotEqual(element, End);
         _count = passed;
         return null;
-    }
-
-    /// <summary>Lists all elements. The work was counted with <see cref="Count"/>.</summary>
-    public List<int> Decode()
-    {
-        work.Expect(Collection.EncodeSteps * Count);
-        var elements = new List<int>(Count + 1); // Most changes add one element.
-        for (var element = Start; element < End; element = After(element))
-        {
-            elements.Add(element);
-        }
-        return elements;
     }
 
     private int CountAll()
