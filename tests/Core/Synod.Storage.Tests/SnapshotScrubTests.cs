@@ -82,6 +82,24 @@ public sealed class SnapshotScrubTests
     }
 
     [Fact]
+    public void A_file_that_is_replaced_during_its_verification_is_not_reported()
+    {
+        const int Long = 3 * SnapshotScrub.SliceBytes;
+        var scrub = new SnapshotScrub(_medium.Open(), EndKind, Every);
+        var files = Opened(_medium, scrub, (10, Snapshot(Long, 20)));
+        files.Turn(_now);
+        _now += SnapshotScrub.FirstAfter;
+        files.Turn(_now);
+
+        var sameLength = Snapshot(20, Long);
+        _mailboxes.Pieces.TryPost(
+            new SnapshotPiece(SnapshotOrigin.Own, new Slot(10), 0, sameLength, SnapshotStep.Last));
+
+        Assert.Equal([SnapshotEventKind.Durable], Scrub(files).Select(static e => e.Kind));
+        Assert.Equal(1, scrub.Verified);
+    }
+
+    [Fact]
     [Trait("System", "Linux")]
     public void A_lack_of_file_descriptors_is_no_damage_and_only_delays_the_verification()
     {
