@@ -212,6 +212,7 @@ public sealed class SnapshotFiles
         _kept.Add(file);
         _kept.Sort(static (a, b) => a.Slot.CompareTo(b.Slot));
         _surplus.Remove(SnapshotName.Of(file.Slot));
+        _scrub?.Written(file.Slot);
         Show();
         LastTook = now - _begunAt;
         if (_current.Origin == SnapshotOrigin.Own)

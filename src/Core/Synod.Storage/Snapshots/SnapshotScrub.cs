@@ -90,6 +90,15 @@ public sealed class SnapshotScrub(IDisk disk, byte lastKind, TimeSpan every)
     /// <summary>The instant of the next turn.</summary>
     internal Instant Next => _hasBegun ? _next : default;
 
+    /// <summary>A file was written. It can replace the one that is being verified, and have the same length.</summary>
+    internal void Written(Slot slot)
+    {
+        if (_current.Slot == slot)
+        {
+            _current = default;
+        }
+    }
+
     private bool Begin(List<SnapshotFile> kept)
     {
         _current = kept.Find(file => file.Slot > _doneUpTo);
