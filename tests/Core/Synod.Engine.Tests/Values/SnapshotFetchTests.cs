@@ -59,6 +59,27 @@ public sealed class SnapshotFetchTests
         Assert.Empty(Notices(SnapshotNoticeKind.FetchEnded));
     }
 
+    /// <summary>The only sound copy is in the source's journal, from where it returns through the member.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_older_snapshot_is_offered_if_only_the_newer_one_names_the_damage(bool isFoundByRead)
+    {
+        const int BetweenSnapshots = Missed + 150;
+        _cluster.Kill(1);
+        _cluster.Rot(0, BetweenSnapshots);
+        if (isFoundByRead)
+        {
+            Assert.Equal(Failure.ValueDamaged, _cluster.Get(0, BetweenSnapshots).Failure);
+            _cluster.Pass(TimeSpan.FromSeconds(3));
+        }
+
+        _cluster.Start(Behind);
+        CatchUp();
+
+        Assert.Equal(ValueOf(BetweenSnapshots), _cluster.GetRepaired(0, BetweenSnapshots));
+    }
+
     [Fact]
     public void A_fetch_continues_after_a_restart_of_its_source()
     {
