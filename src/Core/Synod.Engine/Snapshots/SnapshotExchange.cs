@@ -3,7 +3,6 @@ using Synod.Engine.Apply;
 using Synod.Engine.Log;
 using Synod.Paxos;
 using Synod.Storage.Snapshots;
-using Synod.Storage.Values;
 
 namespace Synod.Engine.Snapshots;
 
@@ -22,7 +21,6 @@ internal sealed class SnapshotExchange
     private readonly SnapshotTarget _target;
     private readonly CopyDemand? _copy;
     private readonly JournalRepair _repair;
-    private readonly NamedDamage? _damage;
     private Slot _installed;
 
     public SnapshotExchange(
@@ -34,10 +32,10 @@ internal sealed class SnapshotExchange
         _board = board;
         _copy = node.State.Stored is null ? null : board.Copy;
         _repair = new JournalRepair(host, board, node.Wakes.Apply);
-        _damage = node.State.Filed?.Files?.NamedDamage;
         _files = files;
         _observer = node.Observer;
-        _source = new SnapshotSource(node.Options, node.Peers, files.Reads) { Newest = newest };
+        var damage = node.State.Filed?.Files?.NamedDamage;
+        _source = new SnapshotSource(node.Options, node.Peers, files.Reads, newest, damage);
         _target = new SnapshotTarget(node.Options, node.Peers, node.Observer, files.Pieces, board.Building);
     }
 
@@ -120,7 +118,7 @@ internal sealed class SnapshotExchange
         _copy?.Select(now, _source.Newest, _host.SnapshotsWanted);
         foreach (var peer in _host.SnapshotsWanted)
         {
-            OfferTo(peer);
+            OfferTo(peer, Slot.Max(_host.TrimmedUpTo, _installed));
         }
         _host.SnapshotsWanted.Clear();
     }
@@ -130,7 +128,7 @@ internal sealed class SnapshotExchange
     {
         if (_source.Newest.Slot >= slot)
         {
-            OfferTo(peer);
+            OfferTo(peer, slot);
         }
         else
         {
@@ -138,14 +136,7 @@ internal sealed class SnapshotExchange
         }
     }
 
-    private void OfferTo(NodeId peer)
-    {
-        // Otherwise each failed fetch would cost another snapshot, and their files would fill the disk.
-        if (_damage is not { SpoilsSnapshot: true })
-        {
-            _source.Offer(peer);
-        }
-    }
+    private void OfferTo(NodeId peer, Slot slot) => _source.TryOffer(peer, slot);
 
     private void Take(Instant now, in SnapshotEvent e)
     {
@@ -163,7 +154,7 @@ internal sealed class SnapshotExchange
                 _target.FileFailed(now, e.File.Slot, e.Text!);
                 break;
             case SnapshotEventKind.Damaged:
-                _source.Newest = e.Newest;
+                _source.KeepOnly(e.Newest);
                 _observer.Snapshot(
                     new SnapshotNotice(SnapshotNoticeKind.Rotten, e.File.Slot, e.File.Bytes, Text: e.Text));
                 _board.NewestSound = e.Newest.Slot;
@@ -177,10 +168,7 @@ internal sealed class SnapshotExchange
 
     private void Durable(in SnapshotEvent e)
     {
-        if (e.File.Slot >= _source.Newest.Slot) // A copy for a peer can replace a snapshot of the same slot.
-        {
-            _source.Newest = e.File;
-        }
+        _source.Add(e.File);
         if (e.Origin == SnapshotOrigin.Own)
         {
             _observer.Snapshot(new SnapshotNotice(SnapshotNoticeKind.Taken, e.File.Slot, e.File.Bytes, e.Took));

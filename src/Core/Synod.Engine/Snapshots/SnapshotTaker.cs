@@ -103,6 +103,7 @@ internal sealed class SnapshotTaker(
         var cursor = state.OpenCursor(options.ClusterId, state.Configuration!, isWhole, board.Members.HasValueFormat);
         var retention = cursor.ValueFiles.Any() ? state.Filed!.Files!.Retention : null;
         retention?.Begin(cursor.Slot, cursor.ValueFiles);
+        state.Filed?.Files?.NamedDamage.Update(); // The core can offer the snapshot as soon as it is durable.
         state.Filed?.SnapshotBegun();
         var trial = _wasTried || state.Stored is not null ? null : new StateInstaller(state.Machine) { IsLocal = true };
         _running = new RunningSnapshot(cursor, files, retention, trial) { DecreeBytes = _bytesSince };
@@ -126,7 +127,7 @@ internal sealed class SnapshotTaker(
             End(posted, isDurable);
             if (isDurable)
             {
-                damage?.SnapshotTaken(posted.ValueFiles);
+                damage?.SnapshotTaken(posted.Slot, posted.ValueFiles);
             }
         }
         if (!IsTaking && state.FitsIntoSnapshot && damage is { EndsWithNextSnapshot: true } && now >= _replaceAt)

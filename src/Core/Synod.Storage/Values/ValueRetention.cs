@@ -33,6 +33,10 @@ internal sealed class ValueRetention(IDisk disk)
 
     public bool IsNamed(uint file) => _snapshots.Exists(snapshot => snapshot.Files.Contains(file));
 
+    /// <summary>The slots of the snapshots that name a file, or have replaced one that did.</summary>
+    public IEnumerable<Slot> SlotsNaming(uint file) =>
+        _snapshots.Where(snapshot => snapshot.Files.Contains(file)).Select(static snapshot => snapshot.Slot);
+
     /// <summary>
     /// Whether the journal probably follows a state that does not need a file. It begins after the older snapshot, or
     /// at the empty state before there are two.
