@@ -24,6 +24,7 @@ internal sealed class SnapshotBoard(Action wakeCore, Action wakeApply)
     private ulong _ownDurable;
     private ulong _newestSound;
     private bool _isOwnWanted;
+    private bool _isOfferWithheld;
 
     /// <summary>Pieces of a peer's snapshot, from the core to the apply actor.</summary>
     public Mailbox<SnapshotPiece> Building { get; } = new(SnapshotMailboxes.PiecesMax, wakeApply);
@@ -63,6 +64,13 @@ internal sealed class SnapshotBoard(Action wakeCore, Action wakeApply)
     {
         get => new(Volatile.Read(ref _newestSound));
         set => Volatile.Write(ref _newestSound, value.Number);
+    }
+
+    /// <summary>The last peer that needed a snapshot got no offer.</summary>
+    public bool IsOfferWithheld
+    {
+        get => Volatile.Read(ref _isOfferWithheld);
+        set => Volatile.Write(ref _isOfferWithheld, value);
     }
 
     /// <summary>A stored snapshot is damaged, so another one is due at once.</summary>

@@ -136,7 +136,7 @@ internal sealed class SnapshotExchange
         }
     }
 
-    private void OfferTo(NodeId peer, Slot slot) => _source.TryOffer(peer, slot);
+    private void OfferTo(NodeId peer, Slot slot) => _board.IsOfferWithheld = !_source.TryOffer(peer, slot);
 
     private void Take(Instant now, in SnapshotEvent e)
     {

@@ -130,7 +130,9 @@ internal sealed class SnapshotTaker(
                 damage?.SnapshotTaken(posted.Slot, posted.ValueFiles);
             }
         }
-        if (!IsTaking && state.FitsIntoSnapshot && damage is { EndsWithNextSnapshot: true } && now >= _replaceAt)
+        // A peer that has got past the damage needs its snapshot, and the journal after it.
+        var mayReplace = now >= _replaceAt && (!board.Copy.IsInUse || board.IsOfferWithheld);
+        if (!IsTaking && state.FitsIntoSnapshot && damage is { EndsWithNextSnapshot: true } && mayReplace)
         {
             // It waits for no new slot, because the next decree may need the peer that waits for this snapshot.
             _replaceAt = now + ReplaceEvery;
