@@ -11,8 +11,8 @@ internal sealed class SnapshotDownload(
 {
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The longest time for which the pieces so far justify waiting for the peer.</summary>
-    private static readonly TimeSpan InterruptionMax = TimeSpan.FromSeconds(30);
+    /// <summary>The longest wait for an absent peer. Without that peer, writes may wait for this fetch.</summary>
+    private static readonly TimeSpan InterruptionMax = TimeSpan.FromSeconds(10);
 
     private const int SilencesMax = 8;
 

@@ -67,7 +67,7 @@ public sealed class SnapshotTargetTests
         Take(offset);
         Assert.Equal(SnapshotMailboxes.PiecesMax, _files.Pieces.Count);
         Assert.True(_files.Pieces.TryTake(out _) && _board.Building.TryTake(out _));
-        Wait(100);
+        Wait(40);
         Assert.False(_target.IsActive); // Now it is the peer.
     }
 
@@ -155,8 +155,8 @@ public sealed class SnapshotTargetTests
 
     [Theory]
     [InlineData(0, 0)]
-    [InlineData(10, 10)]
-    [InlineData(90, 30)]
+    [InlineData(5, 5)]
+    [InlineData(90, 10)]
     public void A_lost_peer_is_awaited_as_long_as_its_pieces_have_taken(int secondsFetched, int secondsAwaited)
     {
         FetchFor(secondsFetched);
