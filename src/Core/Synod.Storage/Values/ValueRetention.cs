@@ -24,8 +24,14 @@ internal sealed class ValueRetention(IDisk disk)
     /// <summary>Notes a snapshot that is being written.</summary>
     public void Begin(Slot slot, IEnumerable<uint> files)
     {
-        Add(slot, files);
-        _unfinished = _snapshots[^1].Files;
+        // Snapshots of one slot share an entry. Otherwise each attempt that a full disk refuses would leave one.
+        if (!_snapshots.Exists(snapshot => snapshot.Slot == slot))
+        {
+            Add(slot, []);
+        }
+
+        _unfinished = _snapshots.Find(snapshot => snapshot.Slot == slot).Files;
+        _unfinished.UnionWith(files);
     }
 
     /// <summary>The snapshot of <see cref="Begin"/> is complete, or was given up.</summary>
