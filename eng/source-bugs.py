@@ -669,6 +669,7 @@ RARE = {
     "grace is counted down": "A_renewal_in_the_grace_of_a_new_leader_waits_for_no_write_and_holds_at_the_next_one",
     "node: restart moves the vote": "Instances_that_restart_with_their_disks_change_no_member",
     "node: copy does not wait": "An_old_copy_does_not_vote_while_its_only_witness_is_down",
+    "life: age after a restart": "Rolling_restarts_keep_the_age",
     "life: age of a lease": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: age of a session": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: chunks flood a link": "An_upload_that_outlasts_every_deadline_succeeds",
