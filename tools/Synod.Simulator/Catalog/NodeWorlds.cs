@@ -113,7 +113,8 @@ internal static class NodeWorlds
     private static int TimesDone(NodeWorld world, string mistake) => world.Plan.Split(", ").Count(mistake.Equals);
 
     private static IEnumerable<RegisterNode> RegistersOf(NodeWorld world) =>
-        world.Machines.Select(static machine => machine.Process?.Find(StoreName.Registers)?.Registers)
+        world.Machines.Where(static machine => machine.Process is { IsServing: true })
+            .Select(static machine => machine.Process!.Find(StoreName.Registers)?.Registers)
             .OfType<RegisterNode>();
 
     private static bool HasValueFiles(NodeMachine machine) =>
