@@ -118,6 +118,29 @@ public sealed class JournalScrubTests
         Assert.InRange(world.Now - began, expected, expected * 2);
     }
 
+    [Fact]
+    public void A_stall_during_a_pass_does_not_delay_the_next_one()
+    {
+        var world = Filled();
+        world.Now += TimeSpan.FromMinutes(1);
+        world.Turn(); // A pass runs now.
+        world.Now += TimeSpan.FromHours(1);
+        PassMinute();
+
+        world.Medium.Rot(SegmentName.Of(1), 20, 1);
+        PassMinute();
+
+        Assert.Equal([SegmentName.Of(1)], _observer.Files);
+
+        void PassMinute()
+        {
+            for (var end = world.Now + TimeSpan.FromMinutes(1); world.Now < end; world.Now += SnapshotScrub.SliceEvery)
+            {
+                world.Turn();
+            }
+        }
+    }
+
     private static ulong KeyToTrim(World world) =>
         world.Events.LastOrDefault(static e => e.Kind == JournalEventKind.Damaged).UpTo;
 

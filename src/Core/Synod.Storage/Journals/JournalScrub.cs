@@ -21,8 +21,13 @@ internal sealed class JournalScrub(IDisk disk, JournalOptions options, SegmentTr
     private SegmentRange _segment;
     private ulong _doneUpTo;
     private ulong _lastOfPass;
-    private Instant _passBegan;
     private bool _isRepairing;
+
+    /// <summary>
+    /// The planned time of the pass so far. With the real time, a disk that has stalled for an hour would stay
+    /// unchecked for nine more.
+    /// </summary>
+    private TimeSpan _passTime;
 
     /// <summary>The instant of the next slice; null before the first turn.</summary>
     private Instant? _next;
@@ -50,7 +55,7 @@ internal sealed class JournalScrub(IDisk disk, JournalOptions options, SegmentTr
         {
             if (_cursor is null)
             {
-                BeginPass(now);
+                BeginPass();
             }
             else if (_segment.Number != 0 && trimmer.NeededFrom(_segment.Number).Number == _segment.Number)
             {
@@ -59,9 +64,11 @@ internal sealed class JournalScrub(IDisk disk, JournalOptions options, SegmentTr
             }
             else if (!BeginSegment())
             {
-                var rest = (now - _passBegan) * PausePerPass;
+                var rest = _passTime * PausePerPass;
                 (_cursor, _next) = (null, now + (rest > pause ? rest : pause));
+                return;
             }
+            _passTime += _next.Value - now;
         }
         catch (IOException e) when (DiskErrors.IsOutOfDescriptors(e))
         {
@@ -73,10 +80,11 @@ internal sealed class JournalScrub(IDisk disk, JournalOptions options, SegmentTr
         }
     }
 
-    private void BeginPass(Instant now)
+    private void BeginPass()
     {
         _cursor = new RecordCursor(new SegmentReader(disk), options.Salt);
-        (_segment, _doneUpTo, _lastOfPass, _passBegan) = (default, trimmer.Damaged, trimmer.Current, now);
+        (_segment, _doneUpTo, _lastOfPass) = (default, trimmer.Damaged, trimmer.Current);
+        _passTime = TimeSpan.Zero;
         if (writer.IsMarkDamaged)
         {
             return; // It is reported, and waits for disk space.
