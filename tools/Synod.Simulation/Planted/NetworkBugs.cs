@@ -30,13 +30,13 @@ internal static class NetworkBugs
         yield return Bug(
             "vote counted twice", "an acceptance counts for its sender's neighbour as well", 400,
             CountTwice) with
-        { Change = Turmoil, FirstSeed = 386 };
+        { Change = Turmoil, FirstSeed = 33 };
         yield return Bug("empty promises", "promises do not show what was accepted", 100, (_, _) =>
             (_, _, _, frame) => PacketParts.Change(frame, MessageKind.Promise, EmptyPromise));
         yield return Bug(
-            "refusal taken for a promise", "who refuses a Prepare counts as having promised", 1500,
+            "refusal taken for a promise", "who refuses a Prepare counts as having promised", 500,
             PromiseForNack) with
-        { Change = ManyDuels, FirstSeed = 558 };
+        { Change = ManyDuels };
         yield return Bug("changed decree", "one Accept in fifty arrives with another value", 20, (_, chance) =>
             (_, _, _, frame) => PacketParts.Change(frame, MessageKind.Accept, body => Flip(body, chance)));
         yield return Bug("changed lesson", "one Learn in ten arrives with another value", 60, (_, chance) =>
@@ -89,6 +89,7 @@ internal static class NetworkBugs
         var many = Turmoil(options);
         return many with
         {
+            Nodes = 3, // One false promise then completes a quorum.
             Replica = options.Replica with { CampaignDelayMax = TimeSpan.FromMilliseconds(1) },
             Faults = many.Faults with { Every = TimeSpan.FromMilliseconds(90) },
         };
