@@ -5,7 +5,7 @@ using static Synod.Engine.Tests.Values.FiledCluster;
 
 namespace Synod.Engine.Tests.Values;
 
-/// <summary>A member that is behind repeats no fetch in vain, whatever happens to the source of its snapshot.</summary>
+/// <summary>A member fetches a snapshot while its source has a damaged value, restarts, or stays down.</summary>
 public sealed class SnapshotFetchTests
 {
     private const int Behind = 2;
