@@ -1,1 +1,1 @@
-@powershell -NoProfile -ExecutionPolicy Bypass -File "%~dp0eng\run.ps1" %*
+@powershell -NoProfile -ExecutionPolicy Bypass -File "%~dp0eng\build\run.ps1" %*

@@ -3,7 +3,7 @@
 # It builds for the .NET runtime, unless the native executable of these sources exists or NativeExecutable=true is set.
 set -euo pipefail
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
-. "$here/eng/sdk.sh"
+. "$here/eng/build/sdk.sh"
 need_sdk
 synod="$("$here/eng/publish.sh" --quick | tail -n 1)"
 # In case the repository was moved since the executable was built: it knows the way to the runtime.

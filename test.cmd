@@ -1,1 +1,1 @@
-@powershell -NoProfile -ExecutionPolicy Bypass -File "%~dp0eng\test.ps1" %*
+@powershell -NoProfile -ExecutionPolicy Bypass -File "%~dp0eng\test\test.ps1" %*

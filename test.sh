@@ -2,15 +2,15 @@
 # Builds, runs tests, and closes with "N passed, N failed". See ./test.sh --help.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")" || exit
-. eng/sdk.sh
-. eng/test-tools.sh
-. eng/test-jobs.sh
-. eng/test-projects.sh
-. eng/quick-tests.sh
-. eng/lint.sh
-. eng/system-tests.sh
-. eng/long-tests.sh
-. eng/soak.sh
+. eng/build/sdk.sh
+. eng/test/test-tools.sh
+. eng/test/test-jobs.sh
+. eng/test/test-projects.sh
+. eng/test/quick-tests.sh
+. eng/lint/lint.sh
+. eng/test/system-tests.sh
+. eng/test/long-tests.sh
+. eng/test/soak.sh
 
 usage() {
   cat <<'TEXT'

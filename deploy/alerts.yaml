@@ -25,7 +25,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses writes. See docs/troubleshooting.md."
+          summary: "{{ $labels.instance }} refuses writes. See docs/operate/troubleshooting.md."
       - alert: SynodGroupStopped
         expr: max_over_time(synod_groups_stopped[1m]) > 0
         for: 2m

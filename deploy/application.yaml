@@ -1,4 +1,4 @@
-# An application with an embedded node, in Kubernetes. Replace "shop" and the image. See docs/kubernetes.md.
+# An application with an embedded node, in Kubernetes. Replace "shop" and the image. See docs/operate/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata: {name: shop-peers}

@@ -3,158 +3,160 @@
   items:
   - name: What Synod is
     href: ../README.md
-  - href: start.md
-  - href: first-application.md
+  - href: start/a-first-cluster.md
+  - href: start/a-first-application.md
   - href: ../samples/README.md
+- name: Learn Paxos
+  items:
+  - href: learn-paxos/basic-paxos.md
+  - href: learn-paxos/the-paxos-library-in-a-program.md
+  - href: learn-paxos/multi-paxos.md
+  - href: learn-paxos/caspaxos.md
 - name: Concepts
   items:
-  - href: stores.md
-  - href: guarantees.md
-  - href: locks.md
-  - href: glossary.md
+  - href: concepts/which-store-do-i-use.md
+  - href: concepts/guarantees.md
+  - href: concepts/leases-and-fencing.md
+  - href: concepts/glossary.md
 - name: .NET
   items:
-  - href: embedding.md
-  - href: discovery.md
-  - href: csharp-recipes.md
-  - href: state-machine.md
-  - href: tables.md
-  - href: state-versions.md
-  - href: state-operations.md
-  - href: object-database.md
-  - href: orleans.md
-  - href: aspire-and-tests.md
-  - href: paxos-library.md
+  - href: dotnet/hosting-synod-in-dotnet.md
+  - href: dotnet/discovery.md
+  - href: dotnet/recipes-in-csharp.md
+  - href: dotnet/typed-state.md
+  - href: dotnet/tables.md
+  - href: dotnet/new-versions-of-a-typed-state.md
+  - href: dotnet/typed-state-in-production.md
+  - href: dotnet/object-database.md
+  - href: dotnet/orleans-without-a-database.md
+  - href: dotnet/aspire-and-tests.md
 - name: Operate
   items:
-  - href: operations.md
-  - href: platforms.md
-  - href: configuration.md
-  - href: checklist.md
-  - href: replace-etcd.md
-  - href: kubernetes.md
-  - href: control-plane.md
-  - href: members.md
-  - href: backup.md
-  - href: upgrade.md
-  - href: security.md
-  - href: monitoring.md
-  - href: console.md
-  - href: limits.md
-  - href: capacity.md
-  - href: networks.md
-  - href: troubleshooting.md
+  - href: operate/install-and-run.md
+  - href: operate/platforms.md
+  - href: operate/configuration.md
+  - href: operate/checklist-for-production.md
+  - href: operate/replace-etcd.md
+  - href: operate/kubernetes.md
+  - href: operate/the-store-of-a-kubernetes-cluster.md
+  - href: operate/members.md
+  - href: operate/backup-and-restore.md
+  - href: operate/upgrade-and-restart.md
+  - href: operate/security.md
+  - href: operate/monitoring.md
+  - href: operate/the-console.md
+  - href: operate/sizing.md
+  - href: operate/more-members-more-space-for-s3.md
+  - href: operate/networks.md
+  - href: operate/troubleshooting.md
 - name: Protocols
   items:
-  - href: etcd.md
-  - href: zookeeper.md
-  - href: redis.md
-  - href: s3.md
-  - href: zodb.md
-  - href: zeromq.md
-  - href: recipes.md
+  - href: protocols/etcd-clients.md
+  - href: protocols/zookeeper-clients.md
+  - href: protocols/redis-clients.md
+  - href: protocols/s3-clients.md
+  - href: protocols/zodb-clients.md
+  - href: protocols/zeromq-clients.md
+  - href: protocols/recipes-in-python-and-the-shell.md
 - name: Reference
   items:
   - href: reference/commands.md
-  - href: reference/settings.md
+  - href: reference/server-settings.md
   - href: reference/embedded-options.md
   - href: reference/metrics.md
   - href: reference/redis-commands.md
   - href: reference/limits.md
   - href: reference/log-messages.md
-  - href: reference/differences.md
-  - href: reference/health.md
-  - href: reference/access.md
-  - href: reference/audit.md
-  - href: reference/console-api.md
-  - href: reference/backups.md
-  - href: reference/data-directory.md
-  - href: reference/data-formats.md
+  - href: reference/differences-in-detail.md
+  - href: reference/health-pages-and-checks.md
+  - href: reference/permissions-logins-and-certificates.md
+  - href: reference/audit-lines.md
+  - href: reference/the-consoles-api.md
+  - href: reference/limits-and-options-of-backups.md
+  - href: reference/the-data-directory.md
+  - href: reference/data-formats-and-older-releases.md
   - href: reference/round-trips.md
-  - href: reference/lock-keys.md
-  - href: reference/discovery.md
-  - href: reference/typed-state.md
-  - href: reference/rows.md
-  - href: reference/state-machine-interface.md
-  - href: reference/paxos-codec.md
+  - href: reference/lock-keys-and-lease-times.md
+  - href: reference/discovery-in-detail.md
+  - href: reference/typed-state-in-detail.md
+  - href: reference/files-and-edits-of-rows.md
+  - href: reference/a-state-machine-with-its-own-bytes.md
+  - href: reference/the-codec-of-the-paxos-library.md
 - name: Internals
   items:
-  - href: architecture.md
-  - href: threads.md
+  - href: internals/architecture.md
+  - href: internals/threads.md
   - name: Algorithms
     items:
-    - href: algorithms/basic-paxos.md
-    - href: algorithms/multi-paxos.md
-    - href: algorithms/practical.md
-    - href: algorithms/leadership.md
-    - href: algorithms/flexible-quorums.md
-    - href: algorithms/founding.md
-    - href: algorithms/membership.md
-    - href: algorithms/caspaxos.md
-    - href: algorithms/horizons.md
-    - href: algorithms/register-transactions.md
-    - href: algorithms/placement.md
-    - href: algorithms/two-phase-commit.md
-    - href: algorithms/three-phase-commit.md
-    - href: algorithms/paxos-commit.md
-  - href: testing.md
-  - href: growth.md
-  - href: performance.md
+    - href: internals/algorithms/practical-paxos.md
+    - href: internals/algorithms/leadership.md
+    - href: internals/algorithms/flexible-quorums.md
+    - href: internals/algorithms/founding-and-directories-that-went-back-in-time.md
+    - href: internals/algorithms/changing-the-members.md
+    - href: internals/algorithms/horizons.md
+    - href: internals/algorithms/transactions-over-registers.md
+    - href: internals/algorithms/placement-of-chunks.md
+    - href: internals/algorithms/two-phase-commit.md
+    - href: internals/algorithms/three-phase-commit.md
+    - href: internals/algorithms/paxos-commit.md
+  - href: internals/testing.md
+  - href: internals/growth.md
+  - href: internals/performance.md
   - name: Decisions
     href: decisions/README.md
     items:
-    - href: decisions/0005-two-snapshots-verified-before-use.md
-    - href: decisions/0006-full-disks-and-alarms.md
-    - href: decisions/0008-leases-live-in-the-leaders-memory.md
-    - href: decisions/0009-one-engine-and-groups.md
-    - href: decisions/0010-registers-beside-the-log.md
-    - href: decisions/0011-zeromq-between-members.md
-    - href: decisions/0012-registers-ask-old-and-new-members.md
-    - href: decisions/0013-packages-for-applications.md
-    - href: decisions/0015-objects-of-csharp-as-pickles.md
+    - href: decisions/0005-snapshots-limit-the-log.md
+    - href: decisions/0006-a-full-disk-stops-only-its-own-member.md
+    - href: decisions/0008-leases-and-sessions-end-by-the-leaders-clock.md
+    - href: decisions/0009-one-engine-replicates-every-log.md
+    - href: decisions/0010-keys-that-need-no-order-are-registers.md
+    - href: decisions/0011-zeromq-uses-libzmq-between-members-but-not-for-clients.md
+    - href: decisions/0012-while-members-change-registers-ask-the-old-and-the-new-ones.md
+    - href: decisions/0013-each-layer-is-a-package-and-released-types-stay-in-theirs.md
+    - href: decisions/0015-objects-of-csharp-programs-are-stored-as-pickles-with-json-inside.md
     - href: decisions/0016-a-decree-ends-its-configuration.md
-    - href: decisions/0017-rights-are-checked-in-the-log.md
-    - href: decisions/0018-console-and-explorer-in-the-executable.md
-    - href: decisions/0019-objects-in-registers-and-chunks.md
-    - href: decisions/0022-a-vote-waits-for-the-disk.md
-    - href: decisions/0023-short-calls-bypass-kestrel.md
-    - href: decisions/0025-decrees-and-stores-use-different-heaps.md
-    - href: decisions/0027-the-journal-bypasses-the-page-cache.md
-    - href: decisions/0029-the-server-is-a-native-executable.md
-    - href: decisions/0034-clients-that-do-not-read.md
-    - href: decisions/0038-a-reported-time-to-live-is-a-promise.md
-    - href: decisions/0039-members-report-their-stores.md
-    - href: decisions/0040-one-backup-for-all-stores.md
-    - href: decisions/0041-peers-remember-progress.md
+    - href: decisions/0017-rights-are-checked-in-the-order-of-the-log.md
+    - href: decisions/0018-the-command-line-the-console-and-the-explorer-are-one-executable.md
+    - href: decisions/0019-objects-are-registers-and-chunks-and-collection-trusts-no-clock.md
+    - href: decisions/0022-a-zodb-vote-waits-for-the-disk.md
+    - href: decisions/0023-synod-frames-grpc-itself-and-short-calls-bypass-kestrel.md
+    - href: decisions/0025-garbage-stays-small-beside-the-stores.md
+    - href: decisions/0027-the-journal-writes-directly-into-zeroed-files.md
+    - href: decisions/0029-how-synod-is-built-and-numbered.md
+    - href: decisions/0034-unread-answers-take-a-limited-amount-of-memory.md
+    - href: decisions/0038-a-time-to-live-never-ends-early.md
+    - href: decisions/0039-members-report-to-each-other-outside-the-log.md
+    - href: decisions/0040-a-backup-holds-all-stores-and-a-snapshot-has-etcds-format.md
+    - href: decisions/0041-an-old-copy-of-a-data-directory-does-not-vote.md
     - href: decisions/0042-instances-manage-their-cluster.md
     - href: decisions/0045-registers-compare-digests.md
     - href: decisions/0046-typed-commands-replicate-their-changes.md
     - href: decisions/0048-the-api-reports-etcd-3-6.md
     - href: decisions/0049-long-values-move-to-files.md
     - href: decisions/0050-members-relay-numbered-messages.md
-    - href: decisions/0051-every-node-answers-as-sentinel-and-cluster.md
-    - href: decisions/0053-transactions-commit-at-their-lowest-key.md
-    - href: decisions/0054-the-tree-orders-its-own-requests.md
-    - href: decisions/0056-enabling-versioning-fences-writes.md
-    - href: decisions/0058-placement-on-three-of-many-nodes.md
-    - href: decisions/0062-the-simulator-runs-the-life-of-a-node.md
+    - href: decisions/0051-every-node-answers-as-sentinel-and-as-cluster.md
+    - href: decisions/0053-transactions-of-registers-commit-at-their-lowest-key.md
+    - href: decisions/0054-the-tree-orders-the-requests-of-a-session-itself.md
+    - href: decisions/0056-versioning-and-lifecycle-rules-lose-no-object-to-a-race.md
+    - href: decisions/0058-chunks-lie-on-three-of-many-members.md
+    - href: decisions/0062-the-simulator-runs-the-products-own-code.md
     - href: decisions/0065-a-majority-removes-deleted-registers.md
     - href: decisions/0069-the-link-paces-the-sender.md
     - href: decisions/0071-requests-overlap-their-round-trips.md
-    - href: decisions/0073-versions-of-an-application-know-each-other.md
-    - href: decisions/0074-scripts-run-in-an-own-interpreter.md
-    - href: decisions/0075-one-table-and-one-budget-for-redis-commands.md
-    - href: decisions/0076-work-is-counted-before-the-proposal.md
-    - href: decisions/0087-founding-is-an-act.md
-    - href: decisions/0088-an-epoch-comes-from-the-clock.md
+    - href: decisions/0073-versions-of-an-application-keep-each-others-data.md
+    - href: decisions/0074-scripts-run-in-synods-own-interpreter.md
+    - href: decisions/0075-redis-commands-have-one-table-and-one-budget-of-work.md
+    - href: decisions/0076-the-work-of-one-request-is-bounded.md
+    - href: decisions/0087-founding-is-an-act-and-alone-is-a-choice.md
+    - href: decisions/0088-numbers-keep-growing-after-a-restore-or-a-recovery.md
     - href: decisions/0090-a-stalled-leader-steps-aside.md
-    - href: decisions/0092-new-certificates-are-checked-first.md
-    - href: decisions/0095-one-release-at-a-time.md
+    - href: decisions/0092-new-certificates-are-checked-before-their-use.md
+    - href: decisions/0095-a-release-runs-only-beside-its-predecessor.md
     - href: decisions/0100-long-registers-change-by-patches.md
-    - href: decisions/0110-the-application-edits-its-rows.md
-    - href: decisions/0113-grains-repeat-conditional-writes.md
-    - href: decisions/0114-the-template-starts-its-cluster-in-c-sharp.md
-    - href: decisions/0115-an-uncertain-value-is-marked.md
+    - href: decisions/0110-operators-reach-rows-through-the-application.md
+    - href: decisions/0113-grains-and-reminders-repeat-only-conditional-writes.md
+    - href: decisions/0114-the-template-starts-its-cluster-with-a-csharp-program.md
+    - href: decisions/0115-an-uncertain-value-is-marked-and-only-its-reader-fails.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

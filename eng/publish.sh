@@ -7,8 +7,8 @@
 # Prints the path of the executable as its last line. Needs bash 3.2 and POSIX tools, as macOS has them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-. eng/sdk.sh
-. eng/lock.sh
+. eng/build/sdk.sh
+. eng/build/lock.sh
 need_sdk
 
 case "$*" in
@@ -39,7 +39,7 @@ symbols=${NativeDebugSymbols:-true}
 
 # Checksums, sizes and names of everything that the executable is made from.
 list_sources() {
-  find src tools eng/*.targets eng/Version.props Directory.* global.json -type f \
+  find src tools eng/build/*.targets eng/build/Version.props Directory.* global.json -type f \
     ! -path '*/bin/*' ! -path '*/obj/*' ! -name packages.lock.json -exec cksum {} + | LC_ALL=C sort
   echo "SkipBrowserExplorer=${SkipBrowserExplorer:-} native=$native"
 }

@@ -52,10 +52,10 @@ jobs:
         with:
           python-version: "3.11"
       - name: Tests that need only the SDK
-        run: pwsh -NoProfile -File eng/test.ps1
+        run: pwsh -NoProfile -File eng/test/test.ps1
       - name: Build the download and an application
         run: |
-          python eng/release.py --no-native "$RUNTIME"
+          python eng/release/release.py --no-native "$RUNTIME"
           if [ "$RUNNER_OS" = Windows ]; then
             python -m zipfile -e artifacts/release/*.zip artifacts
           else

@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: eng/release.py
+      - run: eng/release/release.py
       # A maintainer publishes these files.
       - uses: actions/upload-artifact@v4
         with:

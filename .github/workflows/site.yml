@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: eng/site.sh
+      - run: eng/site/site.sh
       - uses: actions/upload-pages-artifact@v3
         with:
           path: artifacts/site/html

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures which lines of the node's projects the simulator alone runs.
 
-  eng/coverage.py            the share of each project
-  eng/coverage.py --lines    also the lines that no world has run
+  eng/bugs/coverage.py            the share of each project
+  eng/bugs/coverage.py --lines    also the lines that no world has run
 
 It runs the simulator's tests with coverlet, so SYNOD_SEEDS applies. The real disks, the disks in memory and the reader
 of etcd's files are counted apart, because the simulator takes the place of the first two, and has no use for the third.
@@ -15,7 +15,7 @@ import subprocess
 import sys
 from xml.etree import ElementTree
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 RESULTS = ROOT / "artifacts" / "coverage"
 PROJECTS = ("Engine", "Registers", "Blobs", "Storage", "Node")
 NOT_SIMULATED = ("Disks", "Memory", "Bolt")

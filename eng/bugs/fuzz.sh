@@ -4,7 +4,7 @@ set -euo pipefail
 
 usage() {
   cat <<'TEXT'
-Usage: eng/fuzz.sh [TARGET...] [--minutes N] [--directory PATH] [--no-build]
+Usage: eng/bugs/fuzz.sh [TARGET...] [--minutes N] [--directory PATH] [--no-build]
 
 Fuzzes the targets one after the other, or all if none is named. Prints one line for each.
 Ends with code 1 if there are findings. Needs Linux.
@@ -99,15 +99,15 @@ main() {
       --directory) [ -n "${2:-}" ] || fail "--directory needs a path"; directory=$(realpath -m "$2"); shift ;;
       --no-build) builds=false ;;
       --list) lists=true ;;
-      -*) fail "There is no option $1; see eng/fuzz.sh --help" ;;
+      -*) fail "There is no option $1; see eng/bugs/fuzz.sh --help" ;;
       *) targets+=("$1") ;;
     esac
     shift
   done
-  cd "$(dirname "${BASH_SOURCE[0]}")/.."
+  cd "$(dirname "${BASH_SOURCE[0]}")/../.."
   directory=${directory:-$PWD/artifacts/fuzz}
-  # shellcheck source=eng/sdk.sh
-  . eng/sdk.sh
+  # shellcheck source=eng/build/sdk.sh
+  . eng/build/sdk.sh
   need_sdk
   $lists || need_tools
   ! $builds || dotnet build tools/Synod.Fuzz -c Release -v q --nologo >&2

@@ -1,17 +1,17 @@
 #!/usr/bin/env python3
 """Draws random mutants of the code that decides about safety, and looks for a test that fails with each.
 
-  eng/mutants.py                       60 mutants of each area in eng/mutants/areas.json
-  eng/mutants.py --skip 60 --count 20  the next 20 of each area
-  eng/mutants.py --seed 2              another sample
-  eng/mutants.py --again LeaseTests    tries the survivors against new or changed tests whose names match
-  eng/mutants.py --report              prints the results so far, and runs nothing
+  eng/bugs/mutants.py                       60 mutants of each area in eng/bugs/mutants/areas.json
+  eng/bugs/mutants.py --skip 60 --count 20  the next 20 of each area
+  eng/bugs/mutants.py --seed 2              another sample
+  eng/bugs/mutants.py --again LeaseTests    tries the survivors against new or changed tests whose names match
+  eng/bugs/mutants.py --report              prints the results so far, and runs nothing
 
 Stryker.NET makes the mutants, and compiles them into copies of the assemblies. Every test first runs without a mutant,
 and notes the mutants that it reaches. A mutant then gets these tests, until one fails or its budget is used up.
 All times are processor time. An interrupted run continues from its files in artifacts/mutants.
 
-A survivor fails the run. Write a test that kills it, or give the reason why it is harmless in eng/mutants/harmless.txt.
+A survivor fails the run. Write a test that kills it, or give the reason why it is harmless in eng/bugs/mutants/harmless.txt.
 """
 import argparse
 import collections
@@ -26,8 +26,8 @@ import subprocess
 import sys
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-TOOL = ROOT / "eng" / "mutants"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TOOL = ROOT / "eng" / "bugs" / "mutants"
 OUTPUT = "bin/Release/net10.0"
 STRYKER_VERSION = "5.1.0"
 STRYKER = ROOT / "artifacts" / "tools" / f"stryker-{STRYKER_VERSION}"

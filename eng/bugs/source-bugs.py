@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Puts bugs into a copy of the product's source and counts the seeds that the random worlds need to find each.
 
-  eng/source-bugs.py                   every bug except the rare ones, at most 2000 seeds each
-  eng/source-bugs.py "early promise"   only the bugs whose names match this regular expression
-  eng/source-bugs.py --worlds redis    only the bugs that this kind of world must find
-  eng/source-bugs.py --seeds 5000 --list
+  eng/bugs/source-bugs.py                   every bug except the rare ones, at most 2000 seeds each
+  eng/bugs/source-bugs.py "early promise"   only the bugs whose names match this regular expression
+  eng/bugs/source-bugs.py --worlds redis    only the bugs that this kind of world must find
+  eng/bugs/source-bugs.py --seeds 5000 --list
 
 All bugs are compiled into one copy below artifacts/, and a number switches one of them on. The product itself stays as
 it is. If the source of a bug has changed, the script names the place: describe the bug again.
@@ -22,7 +22,7 @@ import shutil
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPY = ROOT / "artifacts" / "source-bugs"
 SOURCES = ("src", "tools/Synod.Simulation", "tools/Synod.Simulator")
 

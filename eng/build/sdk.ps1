@@ -2,7 +2,7 @@
 $env:DOTNET_CLI_TELEMETRY_OPTOUT = '1'
 $env:DOTNET_NOLOGO = '1'
 $env:DOTNET_CLI_UI_LANGUAGE = 'en'
-Set-Location -LiteralPath (Split-Path $PSScriptRoot)
+Set-Location -LiteralPath (Split-Path (Split-Path $PSScriptRoot))
 
 function Assert-Sdk {
     if (-not (Get-Command dotnet -ErrorAction SilentlyContinue) -or -not ((dotnet --list-sdks) -match '^10\.')) {

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 # The files that the release had. They are exempt.
-lint_exempt=eng/lint-exempt.txt
+lint_exempt=eng/lint/lint-exempt.txt
 
 # Arguments: patterns of git ls-files.
 files_to_lint() {
@@ -15,6 +15,6 @@ lint_all() {
   files_to_lint '*.py' | xargs -r flake8 --max-line-length 120 || status=1
   files_to_lint '*.py' ':!tests' | xargs -r mypy --strict --follow-imports silent --cache-dir artifacts/mypy || status=1
   files_to_lint '*.js' '*.mjs' '*.cjs' |
-    xargs -r eng/eslint/node_modules/.bin/eslint --config eng/eslint/eslint.config.mjs --max-warnings 0 || status=1
+    xargs -r eng/lint/eslint/node_modules/.bin/eslint --config eng/lint/eslint/eslint.config.mjs --max-warnings 0 || status=1
   return "$status"
 }

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Runs the downloads of other systems on Debian for x64. See docs/platforms.md.
+# Runs the downloads of other systems on Debian for x64. See docs/operate/platforms.md.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-. eng/sdk.sh
-. eng/test-tools.sh
+. eng/build/sdk.sh
+. eng/test/test-tools.sh
 . eng/platforms/emulators.sh
 
 usage() {
@@ -16,7 +16,7 @@ usage: eng/platforms/check.sh CHECK...
   arm64          The life, with one member for arm64 beside two for x64.
   downloads      The archive and the Debian package for x64. It needs root, and leaves this machine unchanged.
   workflows      actionlint for .github/workflows.
-TESTED_RELEASE names a folder with downloads. Without it, eng/release.py builds them.
+TESTED_RELEASE names a folder with downloads. Without it, eng/release/release.py builds them.
 TEXT
 }
 
@@ -27,7 +27,7 @@ need() { # package|check ...
 
 download() { # runtime identifier; unpacks its archive to $work/RID
   [ ! -d "$work/$1" ] || return 0
-  [ -n "${TESTED_RELEASE:-}" ] || eng/release.py "$1"
+  [ -n "${TESTED_RELEASE:-}" ] || eng/release/release.py "$1"
   (cd "$release" && sha256sum --check --quiet SHA256SUMS)
   case $1 in
     win-*) python3 -m zipfile -e "$release"/synod-*-"$1".zip "$work" ;;

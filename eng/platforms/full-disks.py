@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Three nodes lose power under load on full disks. They must start again, and serve reads and deletions.
 
-  eng/full-disks.py                    ext4, xfs and btrfs
-  eng/full-disks.py btrfs --synod EXECUTABLE
+  eng/platforms/full-disks.py                    ext4, xfs and btrfs
+  eng/platforms/full-disks.py btrfs --synod EXECUTABLE
 
 Needs root, loop devices, and the packages e2fsprogs, xfsprogs and btrfs-progs. Each disk is an image file. A copy of it
 while it is mounted has only what has reached the device, as after a power failure.
@@ -24,7 +24,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 MEGABYTES = {"ext4": 300, "xfs": 400, "btrfs": 600}
 NODES = 3
 PATIENCE_SECONDS = 120

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the control plane of Kubernetes on three members of Synod, with the flags and certificates of kubeadm.
 
-usage: eng/kubernetes-store.py SYNOD
+usage: eng/platforms/kubernetes-store.py SYNOD
 It needs Linux, and kubeadm, kube-apiserver, kube-controller-manager, etcdctl, ip and unshare on the PATH.
 Everything runs in a network namespace of its own. There is no kubelet, so this script starts the static pods.
 """

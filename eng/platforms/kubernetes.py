@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the files of deploy/ with a real API server, and starts the chart's pods as processes on loopback.
 
-usage: eng/kubernetes.py SYNOD    It needs helm, kubectl, kube-apiserver and openssl on the PATH, and Linux.
+usage: eng/platforms/kubernetes.py SYNOD    It needs helm, kubectl, kube-apiserver and openssl on the PATH, and Linux.
 """
 import contextlib
 import json
@@ -19,7 +19,7 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
-DEPLOY = pathlib.Path(__file__).resolve().parent.parent / "deploy"
+DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
 CHART = str(DEPLOY / "helm" / "synod")
 WAIT_SECONDS_MAX = 300
 MEMBERS = 3

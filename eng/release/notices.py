@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints THIRD-PARTY.txt of the downloads: the libraries of the server's last restore, and the texts of their licenses.
 
-A package names its license, but seldom has the text. The standard texts are in eng/licenses. A library with another
+A package names its license, but seldom has the text. The standard texts are in eng/release/licenses. A library with another
 license stops the release, so that someone reads that license first.
 """
 import json
@@ -11,9 +11,9 @@ import sys
 import xml.etree.ElementTree as xml
 from typing import NamedTuple
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 SERVER = ROOT / "src" / "Synod.Server"
-TEXTS = {"Apache-2.0": ROOT / "LICENSE", **{file.stem: file for file in (ROOT / "eng" / "licenses").glob("*.txt")}}
+TEXTS = {"Apache-2.0": ROOT / "LICENSE", **{file.stem: file for file in (ROOT / "eng/release/licenses").glob("*.txt")}}
 RULE = "=" * 78
 
 
@@ -59,7 +59,7 @@ def text() -> str:
     lines = ["Synod contains these libraries. The texts of their licenses follow the list."]
     for library in shipped:
         if library.license not in TEXTS:
-            sys.exit(f"{library.name} has the license {library.license}. Read it, and add its text to eng/licenses.")
+            sys.exit(f"{library.name} has the license {library.license}. Read it, and add its text to eng/release/licenses.")
         lines += ["", library.name, f"  {library.copyright}", f"  License: {library.license}"]
     for name in sorted({library.license for library in shipped}):
         lines += ["", RULE, f"License {name}", RULE, "", TEXTS[name].read_text(encoding="utf-8").strip("\n")]

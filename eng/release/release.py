@@ -20,7 +20,7 @@ import tempfile
 import manual
 import notices
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 OUTPUT = ROOT / "artifacts" / "release"
 SERVER = ROOT / "src" / "Synod.Server"
 DEBIAN = ROOT / "deploy" / "debian"
@@ -207,7 +207,7 @@ def main() -> None:
     if failed:
         lines = [f"{target} was not built: {reason}" for target, reason in failed.items()]
         others = " ".join(each for each in [*RUNTIMES, "nuget"] if each not in failed)
-        lines += [f"to build only the other targets, run: eng/release.py {others}"] * bool(others)
+        lines += [f"to build only the other targets, run: eng/release/release.py {others}"] * bool(others)
         raise SystemExit("\n".join(f"release.py: {line}" for line in lines))
 
 

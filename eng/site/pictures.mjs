@@ -1,4 +1,4 @@
-// Takes the pictures of the docs. eng/pictures.sh runs it.
+// Takes the pictures of the docs. eng/site/pictures.sh runs it.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Builds the manual as a static site in artifacts/site/html. Needs the SDK, git and python3.
-# Usage: eng/site.sh [ASSEMBLIES SYNOD]
+# Usage: eng/site/site.sh [ASSEMBLIES SYNOD]
 # With a directory of the packages' assemblies and XML files, and the path of synod, it compiles nothing.
 set -euo pipefail
 if [ $# -eq 2 ]; then
   assemblies=$(realpath "$1")
   synod=("$(realpath "$2")")
 elif [ $# -ne 0 ]; then
-  echo "Usage: eng/site.sh [ASSEMBLIES SYNOD]" >&2
+  echo "Usage: eng/site/site.sh [ASSEMBLIES SYNOD]" >&2
   exit 2
 fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-. eng/sdk.sh
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+. eng/build/sdk.sh
 need_sdk
 
 if [ $# -eq 0 ]; then
@@ -29,9 +29,9 @@ cp eng/site/navigation.yml "$work/pages/toc.yml"
 python3 eng/site/pages.py "$work/pages"
 "${synod[@]}" learn --export "$work/pages/explorer" >/dev/null
 
-# docs/api has a list for each package that users reference.
+# tests/PublicApi has a list for each package that users reference.
 cp "$assemblies"/*.{dll,xml} "$work/references"
-for list in docs/api/Synod.*.txt; do
+for list in tests/PublicApi/Synod.*.txt; do
   cp "$assemblies/$(basename "$list" .txt)".{dll,xml} "$work/packages"
 done
 aspnet=$(dotnet --list-runtimes | sed -n 's|^Microsoft\.AspNetCore\.App \(10\..*\) \[\(.*\)\]$|\2/\1|p' | tail -n 1)

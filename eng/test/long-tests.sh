@@ -100,7 +100,7 @@ long_lives() {
 
 # Arguments: the name of the job, the kinds of worlds.
 find_planted_bugs() {
-  run_job check "$1" eng/source-bugs.py --worlds "${@:2}"
+  run_job check "$1" eng/bugs/source-bugs.py --worlds "${@:2}"
 }
 
 long_bugs_log() {
@@ -122,7 +122,7 @@ long_bugs_disks() {
 
 # A slow machine needs more time for the same tests, so the budget is larger than by default.
 long_mutants() {
-  run_job check mutants eng/mutants.py --count 20 --budget 20
+  run_job check mutants eng/bugs/mutants.py --count 20 --budget 20
 }
 
 long_libraries() {
@@ -161,7 +161,7 @@ long_absence() {
 }
 
 long_disks() {
-  need_executable && run_as_root disks eng/full-disks.py --synod "$TESTED_SYNOD"
+  need_executable && run_as_root disks eng/platforms/full-disks.py --synod "$TESTED_SYNOD"
 }
 
 # Debian has neither helm nor kube-apiserver. Argument: the script.
@@ -178,8 +178,8 @@ check_kubernetes() {
 
 long_kubernetes() {
   need_executable || return
-  run_job check helm-chart check_kubernetes eng/kubernetes.py
-  run_job check control-plane check_kubernetes eng/kubernetes-store.py
+  run_job check helm-chart check_kubernetes eng/platforms/kubernetes.py
+  run_job check control-plane check_kubernetes eng/platforms/kubernetes-store.py
 }
 
 check_platforms() {
@@ -199,5 +199,5 @@ long_platforms() {
 }
 
 long_site() {
-  run_job check site eng/site.sh
+  run_job check site eng/site/site.sh
 }

@@ -42,7 +42,7 @@ need_test_tools() {
   need_test_packages
   need_etcd
   need_npm_packages tests/clients/npm
-  need_npm_packages eng/eslint
+  need_npm_packages eng/lint/eslint
 }
 
 # The server that answers are compared with, where none is installed.

@@ -1,6 +1,6 @@
 # Runs the tests that need only the SDK, on any system. test.cmd starts it. It works in PowerShell 5.1.
 $Project, $Filter, $rest = $args | Where-Object { $_ -ne '--quick' } # Every run of this script is a quick one.
-. "$PSScriptRoot/sdk.ps1"
+. "$PSScriptRoot/../build/sdk.ps1"
 Assert-Sdk
 
 # These projects have passed under Wine. ./test.sh runs the others.

@@ -1,4 +1,4 @@
-// An exercise: correct YourRoles.cs until the explorer finds no counter-example. See docs/paxos-library.md.
+// An exercise: correct YourRoles.cs until the explorer finds no counter-example. See docs/learn-paxos/the-paxos-library-in-a-program.md.
 using Synod.Samples.Exercise;
 
 if (args is not ([] or ["--solution"]))

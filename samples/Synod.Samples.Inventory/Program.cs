@@ -1,4 +1,4 @@
-// An inventory that the instances of a web application replicate. See Inventory.cs and docs/state-machine.md.
+// An inventory that the instances of a web application replicate. See Inventory.cs and docs/dotnet/typed-state.md.
 //
 //     dotnet run --project samples/Synod.Samples.Inventory --urls http://127.0.0.1:5101 --environment Development
 //     curl -X POST 'http://127.0.0.1:5101/stock/pen?count=5&delivery=d1'

@@ -1,5 +1,5 @@
 // One of three processes that agree on a value over UDP. Kill any of them at any time, and start it again with
-// another value: all of them always print the same one. See docs/paxos-library.md.
+// another value: all of them always print the same one. See docs/learn-paxos/the-paxos-library-in-a-program.md.
 using System.Net;
 using System.Net.Sockets;
 using Synod.Paxos;

@@ -1,4 +1,4 @@
-// A ticket shop in two versions. See the folders First and Second, and docs/tables.md.
+// A ticket shop in two versions. See the folders First and Second, and docs/dotnet/tables.md.
 //
 //     dotnet run --project samples/Synod.Samples.Tickets --urls http://127.0.0.1:5101 --environment Development
 //     curl -N http://127.0.0.1:5101/shows/hamlet/live
@@ -6,7 +6,7 @@
 //     curl -X POST 'http://127.0.0.1:5101/shows/hamlet/A1/buy?customer=ann&payment=p1'
 //     curl http://127.0.0.1:5101/customers/ann
 //
-// Add "--Version 2" for the second version, also on a part of the instances; see docs/first-application.md.
+// Add "--Version 2" for the second version, also on a part of the instances; see docs/start/a-first-application.md.
 // The console is at http://127.0.0.1:5101/synod/#tables. This program also works trimmed, and with Native AOT.
 // Add "--Synod:ClientUrl http://127.0.0.1:2379 --Synod:AllowDataAccess true" for "synod rows" and "synod backup".
 var builder = WebApplication.CreateSlimBuilder(args);

@@ -3,7 +3,7 @@
 
 namespace Synod.Fuzz.Tests;
 
-/// <summary>The targets of <c>eng/fuzz.sh</c> keep working while the parsers change.</summary>
+/// <summary>The targets of <c>eng/bugs/fuzz.sh</c> keep working while the parsers change.</summary>
 public sealed class TargetTests
 {
     private static readonly string Findings = Path.Combine(AppContext.BaseDirectory, "Findings");

@@ -9,7 +9,7 @@ public sealed partial class GuaranteesPageTests
 
     private static readonly string[][] Promises =
     [
-        .. Promise().Matches(Repository.Read("docs/guarantees.md")).Select(row => row.Value.Split(
+        .. Promise().Matches(Repository.Read("docs/concepts/guarantees.md")).Select(row => row.Value.Split(
             '|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)),
     ];
 

@@ -1,6 +1,6 @@
 namespace Synod.Repository.Tests;
 
-/// <summary>The layers of docs/architecture.md, checked against every project file.</summary>
+/// <summary>The layers of docs/internals/architecture.md, checked against every project file.</summary>
 public sealed class LayerTests
 {
     private static readonly Dictionary<string, int> Layers = new()
@@ -63,7 +63,7 @@ public sealed class LayerTests
         ["Synod.DistributedLock"] = "asynchronous, outside the nodes",
         ["Synod.Objects.Client"] = "asynchronous, outside the nodes",
         ["Synod.Orleans"] = "asynchronous, outside the nodes",
-        ["Synod.Node"] = "has async methods and locks; eng/BannedSymbols.Node.txt keeps I/O and clocks out",
+        ["Synod.Node"] = "has async methods and locks; eng/build/BannedSymbols.Node.txt keeps I/O and clocks out",
         ["Synod.Hosting"] = "gives nodes their threads, clocks, disks and sockets",
         ["Synod.Server"] = "reads the command line",
         ["Synod.Embedding"] = "serves applications asynchronously",

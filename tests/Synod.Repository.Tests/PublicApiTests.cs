@@ -19,7 +19,7 @@ public sealed class PublicApiTests
     [Theory]
     [MemberData(nameof(Approved))]
     public void The_public_API_is_the_approved_one(string assembly) =>
-        Approval.Check($"docs/api/{assembly}.txt", PublicApi.Of(Assembly.Load(assembly)));
+        Approval.Check($"tests/PublicApi/{assembly}.txt", PublicApi.Of(Assembly.Load(assembly)));
 
     /// <summary>The messages in <c>Synod.Protocol.Etcd</c> are generated, so they cannot get the attribute.</summary>
     [Fact]
@@ -32,14 +32,14 @@ public sealed class PublicApiTests
                     where !type.IsNested
                         && type.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never
                     select type.FullName + "\n";
-        Approval.Check("docs/api/inner-types.txt", string.Concat(shown.Order(StringComparer.Ordinal)));
+        Approval.Check("tests/PublicApi/inner-types.txt", string.Concat(shown.Order(StringComparer.Ordinal)));
     }
 
     [Fact]
     public void A_changed_member_is_shown_with_its_type_and_the_command_that_approves_it()
     {
         var text = Approval.Explain(
-            "docs/api/X.txt", "class A\n    Int32 Old()\nclass B\n", "class A\n    Int32 New()\nclass B\n");
+            "tests/PublicApi/X.txt", "class A\n    Int32 Old()\nclass B\n", "class A\n    Int32 New()\nclass B\n");
         Assert.Contains("- class A: Int32 Old()\n", text, StringComparison.Ordinal);
         Assert.Contains("+ class A: Int32 New()\n", text, StringComparison.Ordinal);
         Assert.DoesNotContain("class B", text, StringComparison.Ordinal);

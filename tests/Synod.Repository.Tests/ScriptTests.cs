@@ -6,7 +6,7 @@ namespace Synod.Repository.Tests;
 [Trait("Category", "System")]
 public sealed class ScriptTests
 {
-    private static readonly string[] Scripts = ["run.sh", "eng/publish.sh", "eng/sdk.sh", "eng/lock.sh"];
+    private static readonly string[] Scripts = ["run.sh", "eng/publish.sh", "eng/build/sdk.sh", "eng/build/lock.sh"];
 
     [Theory]
     [InlineData("flock")]
@@ -38,7 +38,7 @@ public sealed class ScriptTests
         {
             // The script runs twice in an empty copy of the repository, with stand-ins for all tools.
             var line = $$"""
-                cd {{directory}}; mkdir bin eng src tools; cp {{Repository.PathOf("eng")}}/*.* eng
+                cd {{directory}}; mkdir bin eng src tools; cp -R {{Repository.PathOf("eng")}}/{build,publish.sh} eng
                 touch Directory.Build.props Directory.Packages.props global.json bin/gcc bin/objcopy
                 cat >bin/dotnet <<'END'
                 #!/usr/bin/env bash
@@ -119,7 +119,7 @@ public sealed class ScriptTests
         {
             // The lock of a process that is gone; no process has this number.
             File.CreateSymbolicLink(Path.Combine(directory, "lock.1"), "999999999");
-            var line = $". {Repository.PathOf("eng/lock.sh")}; cd {directory}; take_lock lock 2>/dev/null; mkdir alone && sleep 0.05 && rmdir alone";
+            var line = $". {Repository.PathOf("eng/build/lock.sh")}; cd {directory}; take_lock lock 2>/dev/null; mkdir alone && sleep 0.05 && rmdir alone";
             var processes = Enumerable.Range(0, 8).Select(_ => Process.Start("bash", ["-euc", line])).ToList();
             foreach (var process in processes)
             {

@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace Synod.Repository.Tests;
 
-/// <summary>The bugs of <c>eng/source-bugs.py</c>. Only the long tests compile them.</summary>
+/// <summary>The bugs of <c>eng/bugs/source-bugs.py</c>. Only the long tests compile them.</summary>
 [Trait("Category", "System")]
 public sealed class SourceBugTests
 {
     [Fact]
     public async Task Every_bug_has_its_place_and_the_page_counts_them_as_the_script_does()
     {
-        var start = new ProcessStartInfo("python3", [Repository.PathOf("eng/source-bugs.py"), "--list"])
+        var start = new ProcessStartInfo("python3", [Repository.PathOf("eng/bugs/source-bugs.py"), "--list"])
         {
             RedirectStandardOutput = true,
         };

@@ -19,8 +19,8 @@ public sealed class TestScriptTests
         for name in Repository EndToEnd Api.Console; do project tests Synod.$name.Tests; done
         echo 'Trait("Category", "System")' >tests/Synod.Other.Tests/A.cs
         echo 'AssemblyTrait("Category", "System")' >tests/Synod.Api.Console.Tests/AssemblyInfo.cs
-        echo 'need_test_tools() { echo installs; }' >eng/test-tools.sh; echo 'lint_all() { :; }' >eng/lint.sh
-        echo 'launch_as_root() { launcher=(env); }' >>eng/system-tests.sh; echo artifacts >.gitignore
+        echo 'need_test_tools() { echo installs; }' >eng/test/test-tools.sh; echo 'lint_all() { :; }' >eng/lint/lint.sh
+        echo 'launch_as_root() { launcher=(env); }' >>eng/test/system-tests.sh; echo artifacts >.gitignore
         git init -q; git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm first
         """;
 
@@ -86,7 +86,7 @@ public sealed class TestScriptTests
     {
         var (_, listed) = await ScriptCopy.RunAsync("./test.sh --long --list | cut -d' ' -f1 | tr - _ | sort");
         var (_, defined) = await ScriptCopy.RunAsync(
-            ". eng/long-tests.sh; compgen -A function long_ | cut -c6- | sort");
+            ". eng/test/long-tests.sh; compgen -A function long_ | cut -c6- | sort");
 
         Assert.Contains("explorer", listed, StringComparison.Ordinal);
         Assert.Equal(listed, defined);

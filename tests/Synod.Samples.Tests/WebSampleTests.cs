@@ -62,7 +62,7 @@ public sealed class WebSampleTests
         Assert.Equal(0, shop.ExitCode);
     }
 
-    /// <summary>The example of the readme and of docs/first-application.md.</summary>
+    /// <summary>The example of the readme and of docs/start/a-first-application.md.</summary>
     [Fact]
     [Trait("Category", "Slow")]
     public async Task Three_instances_of_the_example_share_keys_locks_and_a_job()

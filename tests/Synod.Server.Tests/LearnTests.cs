@@ -18,7 +18,7 @@ public sealed partial class LearnTests
         Assert.Equal((0, ""), (exitCode, error));
         Assert.StartsWith("One proposer without competition", output, StringComparison.Ordinal);
         Assert.Contains("=> red is chosen", output, StringComparison.Ordinal);
-        Assert.EndsWith("docs/algorithms/basic-paxos.md", output.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith("docs/learn-paxos/basic-paxos.md", output.TrimEnd(), StringComparison.Ordinal);
     }
 
     [Fact]

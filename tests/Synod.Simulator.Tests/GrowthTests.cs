@@ -2,7 +2,7 @@ using Synod.Simulator.Growth;
 
 namespace Synod.Simulator.Tests;
 
-/// <summary>Holds the product against <c>docs/growth.md</c>.</summary>
+/// <summary>Holds the product against <c>growth.md</c>.</summary>
 public sealed class GrowthTests
 {
     private static readonly string[] QuickSections = ["etcd", "Redis", "ZooKeeper", "ZeroMQ", "Typed state"];
@@ -18,12 +18,12 @@ public sealed class GrowthTests
 
     [Theory]
     [MemberData(nameof(Quick))]
-    public void Requests_grow_as_the_manual_says(string section) => AssertAgrees(section);
+    public void Requests_grow_as_the_table_says(string section) => AssertAgrees(section);
 
     [Theory]
     [MemberData(nameof(Others))]
     [Trait("Category", "System")]
-    public void Requests_for_objects_grow_as_the_manual_says(string section) => AssertAgrees(section);
+    public void Requests_for_objects_grow_as_the_table_says(string section) => AssertAgrees(section);
 
     [Theory]
     [InlineData("Maintenance.HashKV", "flat", "is local in the keys and events, but its row says flat")]
@@ -107,7 +107,7 @@ public sealed class GrowthTests
     {
         var verdicts = GrowthJudge.Judge(TableOf(section), Measured[section].Value).ToList();
 
-        Assert.True(verdicts.Count == 0, $"docs/growth.md, {section}:\n{string.Join('\n', verdicts)}");
+        Assert.True(verdicts.Count == 0, $"growth.md, {section}:\n{string.Join('\n', verdicts)}");
     }
 
     private static string VerdictOn(string row, GrowthTable table) => Assert.Single(

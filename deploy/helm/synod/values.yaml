@@ -2,7 +2,7 @@
 image: ""
 imagePullSecrets: []
 
-# The number of members. In a running cluster, add or remove the member first: see docs/kubernetes.md.
+# The number of members. In a running cluster, add or remove the member first: see docs/operate/kubernetes.md.
 members: 3
 
 # An installation founds the cluster during its first hour. Set this if the cluster exists, and after the first start

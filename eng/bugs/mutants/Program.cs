@@ -17,6 +17,6 @@ switch (args)
         TestServer.Serve(folder, projects);
         return 0;
     default:
-        Console.Error.WriteLine("This program is a part of eng/mutants.py.");
+        Console.Error.WriteLine("This program is a part of eng/bugs/mutants.py.");
         return 2;
 }

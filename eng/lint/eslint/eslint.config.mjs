@@ -1,4 +1,4 @@
-// The rules for new JavaScript files. eng/lint.sh uses them from the root of the repository.
+// The rules for new JavaScript files. eng/lint/lint.sh uses them from the root of the repository.
 import js from '@eslint/js';
 import globals from 'globals';
 

@@ -2,7 +2,7 @@ namespace Synod.Contracts;
 
 /// <summary>
 /// When a thread that has an input also does the next step <em>inline</em>, instead of waking another thread. Such a
-/// thread serves many sockets, so long work would delay heartbeats. See docs/threads.md.
+/// thread serves many sockets, so long work would delay heartbeats. See docs/internals/threads.md.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ThreadPolicy

@@ -217,7 +217,7 @@ internal sealed class StatusTable(
         var name = Array.Find(rows, row => row.Status?.Header?.MemberId == id)?.Name;
         return $"alarm {kind} of member {id.ToString("x", CultureInfo.InvariantCulture)}"
             + (name is null ? "" : $" ({name})")
-            + ". Writes are refused; see docs/troubleshooting.md#writes-are-refused";
+            + ". Writes are refused; see docs/operate/troubleshooting.md#writes-are-refused";
     }
 
     private static string[] Cells(Row row, StatusResponse status)

@@ -16,7 +16,7 @@ internal static class LearnCommand
 
     private const string Examples = """
         Each scenario is a run of the classes in Synod.Paxos; only the order of messages and faults is given. Scenarios
-        about bugs run twice: with a class that has the bug, and with the real one. docs/algorithms/basic-paxos.md
+        about bugs run twice: with a class that has the bug, and with the real one. docs/learn-paxos/basic-paxos.md
         explains the algorithm, beside the code in src/Core/Synod.Paxos/Essential.
 
         In the diagram time runs down, and each process has a column: p for proposers, a for acceptors, l for learners.
@@ -92,7 +92,7 @@ internal static class LearnCommand
             {
                 printer.PrintAfter(
                     "The symbols:          synod learn --help", "More scenarios:       synod learn --list",
-                    "Why it works:         docs/algorithms/basic-paxos.md");
+                    "Why it works:         docs/learn-paxos/basic-paxos.md");
             }
             return SynodCommandLine.ExitCodeDone;
         });

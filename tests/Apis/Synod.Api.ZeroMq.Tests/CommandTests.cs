@@ -2,7 +2,7 @@ using Synod.Client.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Tests;
 
-/// <summary>The commands, as docs/zeromq.md describes them.</summary>
+/// <summary>The commands, as docs/protocols/zeromq-clients.md describes them.</summary>
 public sealed class CommandTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
 {
     [Fact]

@@ -2,7 +2,7 @@ using Synod.Client;
 
 namespace Synod.DistributedLock.Tests;
 
-/// <summary>The semaphore of docs/csharp-recipes.md.</summary>
+/// <summary>The semaphore of docs/dotnet/recipes-in-csharp.md.</summary>
 public sealed class SemaphoreRecipeTests
 {
     [Fact]

@@ -7,7 +7,7 @@ namespace Synod.EndToEnd.Tests;
 
 /// <summary>
 /// The same requests to a real etcd 3.4 and to Synod: answers are compared field by field, refusals by code and words.
-/// What differs on purpose stands in docs/etcd.md and is asked by no test here.
+/// What differs on purpose stands in docs/protocols/etcd-clients.md and is asked by no test here.
 /// </summary>
 /// <remarks>More seeds by hand: <c>DIFFERENTIAL_SEEDS=100-160 dotnet test ... --filter Differential</c>.</remarks>
 public sealed class DifferentialTests(ITestOutputHelper output)

@@ -1,6 +1,6 @@
 namespace Synod.EndToEnd.Tests.Packaging;
 
-/// <summary>Source code that makes the calls of docs/embedding.md and docs/state-machine.md.</summary>
+/// <summary>Source code that makes the calls of docs/dotnet/hosting-synod-in-dotnet.md and docs/dotnet/typed-state.md.</summary>
 internal static class DocumentedCalls
 {
     /// <summary>What its route answers.</summary>

@@ -13,9 +13,9 @@ public sealed class VersionTests : IDisposable
     [Fact]
     public async Task The_version_counts_commits_and_changes_with_every_source()
     {
-        const string Targets = "eng/Version.targets";
+        const string Targets = "eng/build/Version.targets";
         await WriteAsync(Targets, await File.ReadAllTextAsync(Path.Combine(SynodExecutable.Root, Targets)));
-        await WriteAsync("src/A/A.proj", """<Project><Import Project="../../eng/Version.targets" /></Project>""");
+        await WriteAsync("src/A/A.proj", """<Project><Import Project="../../eng/build/Version.targets" /></Project>""");
         await WriteAsync("src/B/Code.cs", "first");
         await GitAsync("init");
         _release = await CommitAsync();

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.S3;
 
-/// <summary>The steps of docs/capacity.md.</summary>
+/// <summary>The steps of docs/operate/more-members-more-space-for-s3.md.</summary>
 public sealed class S3CapacityTests(ITestOutputHelper output)
 {
     /// <summary>A chunk avoids the learner with a chance of 1 in 4, so some of these almost surely lie on it.</summary>

@@ -28,7 +28,7 @@ internal static partial class CommandTables
     {
         if (command == Serve)
         {
-            return "\n\nIts flags are the [server settings](settings.md).\n\n";
+            return "\n\nIts flags are the [server settings](server-settings.md).\n\n";
         }
         var rows = RowsOf(command);
         return rows.Count == 0 ? "\n\n" : Markdown.Table(["argument or flag", "meaning", "default"], rows);

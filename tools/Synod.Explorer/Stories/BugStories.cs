@@ -7,7 +7,7 @@ namespace Synod.Explorer.Stories;
 /// </summary>
 public static class BugStories
 {
-    /// <summary>The example of docs/algorithms/basic-paxos.md: why a promise must be on disk.</summary>
+    /// <summary>The example of docs/learn-paxos/basic-paxos.md: why a promise must be on disk.</summary>
     public static BugStory ForgottenPromise { get; } = new(
         "acceptors keep their state only in memory, and lose it in a crash",
         "an acceptor writes its promises and accepted values to disk",

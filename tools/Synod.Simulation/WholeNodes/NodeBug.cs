@@ -4,7 +4,7 @@ using Synod.Storage.Journals;
 
 namespace Synod.Simulation.WholeNodes;
 
-/// <summary>Bugs that are planted between the stores of a node. <c>eng/source-bugs.py</c> has more.</summary>
+/// <summary>Bugs that are planted between the stores of a node. <c>eng/bugs/source-bugs.py</c> has more.</summary>
 internal enum NodeBug
 {
     None,

@@ -2,14 +2,14 @@ using System.CommandLine;
 
 namespace Synod.Simulator.Growth;
 
-/// <summary>Prints the counts that the tests compare with <c>docs/growth.md</c>.</summary>
+/// <summary>Prints the counts that the tests compare with <c>tests/Synod.Simulator.Tests/growth.md</c>.</summary>
 internal static class GrowthCommand
 {
     public static Command Create()
     {
         var suites = new Argument<string[]>("sections")
         {
-            Description = "Sections of docs/growth.md. Without any, all run.",
+            Description = "Sections of tests/Synod.Simulator.Tests/growth.md. Without any, all run.",
         };
         suites.AcceptOnlyFromAmong([.. Suite.All.Keys]);
         var command = new Command("growth", "Counts the work of each request at a size and at ten times that size.")

@@ -7,7 +7,7 @@ using Synod.Node.Strength;
 
 namespace Synod.Api.Console.Status;
 
-/// <summary>What one node knows of itself and its cluster. See docs/reference/console-api.md.</summary>
+/// <summary>What one node knows of itself and its cluster. See docs/reference/the-consoles-api.md.</summary>
 internal sealed record NodeReport(
     long Time, string Name, string Cluster, IReadOnlyList<MemberReport> Members, IReadOnlyList<GroupReport> Groups,
     IReadOnlyList<AlarmReport> Alarms, StoreReport Store, bool HasRegisters, bool HaveRegistersStopped,

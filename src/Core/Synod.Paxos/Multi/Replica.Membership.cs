@@ -5,7 +5,7 @@ namespace Synod.Paxos.Multi;
 /// <content>
 /// Changes of members. Each configuration is an instance of Paxos of its own, which ends with the decree that names
 /// its successor (Lamport, Malkhi, Zhou 2010, "Reconfiguring a State Machine"). The safety argument is in
-/// docs/algorithms/membership.md.
+/// docs/internals/algorithms/changing-the-members.md.
 /// </content>
 public sealed partial class Replica
 {

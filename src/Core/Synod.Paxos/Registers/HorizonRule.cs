@@ -4,7 +4,7 @@ namespace Synod.Paxos.Registers;
 /// The decisions that let a majority remove a tombstone without an absent voter. An acceptor with a <i>horizon</i>
 /// counts as having accepted a tombstone in that round, in every register that it lacks.
 /// </summary>
-/// <remarks>See docs/algorithms/horizons.md.</remarks>
+/// <remarks>See docs/internals/algorithms/horizons.md.</remarks>
 internal static class HorizonRule
 {
     /// <summary>The horizon that a promise adds to phase 1. An acceptor that holds the register adds none.</summary>

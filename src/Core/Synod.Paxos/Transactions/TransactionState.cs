@@ -2,7 +2,7 @@ namespace Synod.Paxos.Transactions;
 
 /// <summary>
 /// What one register stores about transactions, beside its content. It is part of the register's value, so a quorum
-/// agrees on each step. See docs/algorithms/register-transactions.md.
+/// agrees on each step. See docs/internals/algorithms/transactions-over-registers.md.
 /// </summary>
 public readonly struct TransactionState
 {

@@ -7,7 +7,7 @@ namespace Synod.Transport.Links;
 /// <summary>
 /// Lets the runtime's thread for socket events complete the operations of one socket itself. Otherwise it wakes a
 /// thread of the pool for each packet. The code that follows a completion must not block, because all sockets of the
-/// process would wait. See docs/threads.md.
+/// process would wait. See docs/internals/threads.md.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class InlineCompletions

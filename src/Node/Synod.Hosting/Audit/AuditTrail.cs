@@ -6,7 +6,7 @@ namespace Synod.Hosting.Audit;
 
 /// <summary>
 /// Writes one line for each change of rights or members, each copy of the data, and each denied request. Any thread may
-/// call it. The thread pool writes the lines in their order, because a logger can block. See docs/security.md.
+/// call it. The thread pool writes the lines in their order, because a logger can block. See docs/operate/security.md.
 /// </summary>
 internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
 {

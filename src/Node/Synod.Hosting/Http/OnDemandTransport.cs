@@ -5,7 +5,7 @@ namespace Synod.Hosting.Http;
 
 /// <summary>
 /// A transport that uses its socket only during a read or a flush, and begins that on the caller's thread. Kestrel's
-/// transport has two loops instead, which keep a thread as long as they have data. See docs/threads.md.
+/// transport has two loops instead, which keep a thread as long as they have data. See docs/internals/threads.md.
 /// </summary>
 /// <remarks>
 /// A flush ends when the operating system has all bytes. Bytes that were not flushed are never sent. Reads and flushes

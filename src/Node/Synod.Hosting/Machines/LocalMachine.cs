@@ -27,7 +27,7 @@ internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
     public override string Version => ProductVersion.Text;
 
     /// <summary>
-    /// Lets an actor read its clients between its turns (docs/threads.md). It is null without such an actor, and on
+    /// Lets an actor read its clients between its turns (docs/internals/threads.md). It is null without such an actor, and on
     /// unsupported systems. The actor disposes it.
     /// </summary>
     public SocketPoller? Poller { get; private set; }

@@ -81,7 +81,7 @@ internal static partial class NodeLog
     [LoggerMessage(
         LogLevel.Warning,
         "the data directory has the store {Name}, but this node is not configured to run it. A change of members does "
-        + "not complete until it is. To give up this data, see docs/members.md")]
+        + "not complete until it is. To give up this data, see docs/operate/members.md")]
     public static partial void StoreIsOff(this ILogger log, string name);
 
     [LoggerMessage(LogLevel.Information, "another member has the store {Name}, so this member keeps a copy too")]

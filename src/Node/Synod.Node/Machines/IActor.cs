@@ -42,7 +42,7 @@ internal interface IActor : IDisposable
     }
 }
 
-/// <summary>What the thread of an actor does beside its turns; see docs/threads.md.</summary>
+/// <summary>What the thread of an actor does beside its turns; see docs/internals/threads.md.</summary>
 internal enum ActorRole
 {
     Plain,

@@ -19,7 +19,7 @@ public enum TraceStep : byte
 /// <summary>
 /// Finds the registers that transactions use while a caller copies registers one by one. The copy has only whole
 /// transactions if it begins after the first request, reads every reported register again, and ends with an empty
-/// report. See docs/algorithms/register-transactions.md. A trace has one request at a time.
+/// report. See docs/internals/algorithms/transactions-over-registers.md. A trace has one request at a time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TransactionTrace

@@ -53,7 +53,7 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
     }
 
     public override string DevAdvice(IReadOnlyList<int> ports) => $"""
-        S3 clients work with any key (docs/s3.md, package awscli):
+        S3 clients work with any key (docs/protocols/s3-clients.md, package awscli):
           aws s3 mb s3://demo --no-sign-request --endpoint-url {LocalUrl(ports[0])}
           echo hello | aws s3 cp - s3://demo/greeting --no-sign-request --endpoint-url {LocalUrl(ports[0])}
           aws s3 cp s3://demo/greeting - --no-sign-request --endpoint-url {LocalUrl(ports[^1])}

@@ -37,7 +37,7 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
     ];
 
     public override string DevAdvice(IReadOnlyList<int> ports) => $"""
-        ZooKeeper clients have a tree of their own (docs/zookeeper.md, package zookeeper):
+        ZooKeeper clients have a tree of their own (docs/protocols/zookeeper-clients.md, package zookeeper):
           /usr/share/zookeeper/bin/zkCli.sh -server 127.0.0.1:{ports[0]} create /greeting hello
           /usr/share/zookeeper/bin/zkCli.sh -server 127.0.0.1:{ports[^1]} get /greeting
         """;

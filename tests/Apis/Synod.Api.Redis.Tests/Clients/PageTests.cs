@@ -10,8 +10,8 @@ namespace Synod.Api.Redis.Tests.Clients;
 public sealed partial class PageTests
 {
     [Theory]
-    [InlineData("redis")]
-    [InlineData("locks")]
+    [InlineData("protocols/redis-clients")]
+    [InlineData("concepts/leases-and-fencing")]
     public async Task Commands_on_a_page_answer_as_shown(string page)
     {
         var blocks = RedisBlock().Matches(await File.ReadAllTextAsync(PathOf(page)));

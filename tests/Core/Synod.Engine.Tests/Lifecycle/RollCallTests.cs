@@ -7,7 +7,7 @@ namespace Synod.Engine.Tests.Lifecycle;
 
 /// <summary>
 /// Explores every short history that can follow the copying of n1's directory, and then starts the copy beside every
-/// set of running members. See docs/algorithms/founding.md.
+/// set of running members. See docs/internals/algorithms/founding-and-directories-that-went-back-in-time.md.
 /// </summary>
 public sealed class RollCallTests
 {

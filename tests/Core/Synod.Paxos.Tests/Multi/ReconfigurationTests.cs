@@ -2,7 +2,7 @@ using Synod.Paxos.Multi;
 
 namespace Synod.Paxos.Tests.Multi;
 
-/// <summary>The rules of docs/algorithms/membership.md, at one replica.</summary>
+/// <summary>The rules of docs/internals/algorithms/changing-the-members.md, at one replica.</summary>
 public sealed class ReconfigurationTests
 {
     private static readonly Instant Now = new(1_000_000_000);

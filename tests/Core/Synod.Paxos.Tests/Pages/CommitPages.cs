@@ -3,7 +3,7 @@ using Synod.Paxos.Essential;
 
 namespace Synod.Paxos.Tests.Pages;
 
-/// <summary>The examples of docs/algorithms about transactions; see <see cref="EssentialPages"/>.</summary>
+/// <summary>Examples of the algorithms about transactions; see <see cref="EssentialPages"/>.</summary>
 public class CommitPages
 {
     [Fact]

@@ -3,7 +3,7 @@ using Synod.Paxos.Essential;
 namespace Synod.Paxos.Tests.Pages;
 
 /// <summary>
-/// The examples of docs/algorithms. The lines between "page:" and "end of page" are the code of that page. A repository
+/// Examples of the algorithms. The lines between "page:" and "end of page" are the code of that page. A repository
 /// test compares the two; here the examples run.
 /// </summary>
 public class EssentialPages

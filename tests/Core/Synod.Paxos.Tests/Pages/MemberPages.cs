@@ -4,7 +4,7 @@ using PracticalMember = Synod.Paxos.Practical.Member;
 
 namespace Synod.Paxos.Tests.Pages;
 
-/// <summary>The examples of docs/algorithms that use members; see <see cref="EssentialPages"/>.</summary>
+/// <summary>Examples of the algorithms that use members; see <see cref="EssentialPages"/>.</summary>
 public class MemberPages
 {
     [Fact]

@@ -2,7 +2,7 @@ using Synod.Paxos.Registers;
 
 namespace Synod.Paxos.Tests.Pages;
 
-/// <summary>The example of docs/algorithms/caspaxos.md; see <see cref="EssentialPages"/>.</summary>
+/// <summary>The example of docs/learn-paxos/caspaxos.md; see <see cref="EssentialPages"/>.</summary>
 public class RegisterPages
 {
     [Fact]

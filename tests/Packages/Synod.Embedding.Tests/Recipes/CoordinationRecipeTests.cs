@@ -2,7 +2,7 @@ using Synod.Client;
 
 namespace Synod.Embedding.Tests.Recipes;
 
-/// <summary>The lock and the election of docs/csharp-recipes.md.</summary>
+/// <summary>The lock and the election of docs/dotnet/recipes-in-csharp.md.</summary>
 public sealed class CoordinationRecipeTests : IAsyncLifetime
 {
     private SynodTestCluster _cluster = null!;

@@ -5,7 +5,7 @@ using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests.Recipes;
 
-/// <summary>The outbox and the paging of docs/csharp-recipes.md.</summary>
+/// <summary>The outbox and the paging of docs/dotnet/recipes-in-csharp.md.</summary>
 public sealed class StateRecipeTests
 {
     [Fact]
