@@ -41,6 +41,25 @@ public sealed class SnapshotFilesTests
     }
 
     [Fact]
+    public void Reads_that_arrive_together_need_no_further_message()
+    {
+        Write(SnapshotOrigin.Own, 7, [[1, 2, 3]]);
+        for (var offset = 0; offset < 3; offset++)
+        {
+            Assert.True(_mailboxes.Reads.TryPost(new SnapshotRead(new NodeId(2), new Slot(7), offset, 1)));
+        }
+
+        var next = _now;
+        for (var turn = 0; turn < 10 && next == _now; turn++)
+        {
+            next = _files.Turn(_now);
+        }
+
+        Assert.Equal(3, _mailboxes.Events.Count);
+        Assert.Equal(Instant.Never, next);
+    }
+
+    [Fact]
     public void Two_are_kept_and_what_they_cover_begins_with_the_older()
     {
         foreach (var slot in (ulong[])[10, 20, 30, 40])

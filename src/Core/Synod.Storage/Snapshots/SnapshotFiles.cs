@@ -118,7 +118,9 @@ public sealed class SnapshotFiles
         {
             _unposted.Dequeue();
         }
-        return isExporting ? now
+        // A turn reads one piece, because the journal waits meanwhile. No further message announces the other reads.
+        var canRead = _unposted.Count == 0 && _mailboxes.Reads.Count > 0;
+        return isExporting || canRead ? now
             : _writeId != 0 || _deleteId != 0 || _unposted.Count > 0 || _exports.Exists(static e => e.IsAsked)
             ? now + PollEvery
             : Instant.Min(_kept.Count > KeptFiles ? now + ReadPatience : Instant.Never, _scrub?.Next ?? Instant.Never);
