@@ -27,8 +27,8 @@ internal sealed class SimulatedOperator(World world, Chance chance, IReadOnlyLis
 
     public void Start() => Continue(Steps().GetEnumerator());
 
-    public override string ToString() =>
-        $"step {_step + 1} of {string.Join(' ', plan)}; members {world.Members}; second group {world.Guest?.Members}";
+    public override string ToString() => $"step {_step + 1} of {string.Join(' ', plan)}; members {world.Members}"
+        + (world.Guest is { } guest ? $" (in the second group: {guest.Members})" : "");
 
     private void Continue(IEnumerator<bool> steps)
     {
