@@ -1,6 +1,7 @@
 using Synod.Simulation.Clients;
 using Synod.Simulator.Locks;
 using Synod.Simulator.Redis;
+using Synod.Simulator.Removals;
 using Synod.Simulator.Slices;
 using Synod.Simulator.Tree;
 using Synod.ZooKeeper;
@@ -14,6 +15,9 @@ internal static class ApiWorlds
     {
         Batch = new(1, 10),
     };
+
+    public static WorldKind Removals { get; } =
+        new("removals", "Very many keys are removed while the leader dies", RunRemovals) { Batch = new(9, 8) };
 
     public static WorldKind Tree { get; } = new("tree", "Sessions and watches of ZooKeeper clients", RunTree)
     {
@@ -29,6 +33,21 @@ internal static class ApiWorlds
     {
         Batch = new(1, 40),
     };
+
+    private static SeedResult RunRemovals(SeedRun run)
+    {
+        var world = new RemovalWorld(run.Seed);
+        run.Follow(world.World.Scheduler);
+        var violations = world.Run();
+        return SeedResult.Of(world.World.Scheduler, violations,
+        [
+            new("a range is removed", world.Removals.Count(static each => each.Lease == 0)),
+            new("a lease is revoked", world.Removals.Count(static each => each.Lease != 0)),
+            new("a read overlaps a removal", world.Removals.Sum(static each => each.OverlappingReads)),
+            new("the leader dies before the answer", world.DeathsBeforeAnswer),
+            new("the leader dies after the answer", world.DeathsAfterAnswer),
+        ]);
+    }
 
     private static SeedResult RunSlices(SeedRun run)
     {

@@ -14,6 +14,7 @@ internal static class WorldKinds
         StoreWorlds.Chunks,
         StoreWorlds.Zodb,
         ApiWorlds.Slices,
+        ApiWorlds.Removals,
         ApiWorlds.Tree,
         ApiWorlds.Redis,
         ApiWorlds.Locks,
