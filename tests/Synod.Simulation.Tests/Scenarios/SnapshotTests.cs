@@ -55,6 +55,37 @@ public sealed class SnapshotTests
         Assert.Equal(0, Times(world, SnapshotNoticeKind.Refused));
     }
 
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_fetch_that_outlasts_many_intervals_of_snapshots_is_not_repeated(int receivers)
+    {
+        var snapshots = new SnapshotOptions { EveryDecrees = 20, TailDecrees = 0, PieceBytes = 100 };
+        var world = Scenario.Formed((2 * receivers) + 1, seed: 1, options => options with
+        {
+            Clients = 12,
+            ThinkMost = TimeSpan.FromMilliseconds(4),
+            Snapshots = snapshots with { JournalPerSnapshotMin = 0 },
+            // Otherwise a receiver would collect the later decrees during its fetch.
+            Replica = new ReplicaOptions { LogTailSlotsMax = 4, WindowSlots = 8, AcceptAheadMax = 32 },
+        });
+        world.StartClients();
+        var leader = Scenario.LeaderOf(world).Life!.Node!;
+        var late = Scenario.FollowersOf(world).Take(receivers).ToList();
+        late.ForEach(static machine => machine.LosePower());
+        Assert.True(world.Until(TimeSpan.FromSeconds(60), () => leader.Status.ChosenUpTo.Number > 1500));
+
+        late.ForEach(static machine => machine.Boot());
+
+        Assert.True(world.Until(TimeSpan.FromSeconds(5), () => late.TrueForAll(HasCaughtUp)), world.Describe());
+        Assert.Equal(receivers, Times(world, SnapshotNoticeKind.Installed));
+        Scenario.AssertGoodEnd(world);
+
+        bool HasCaughtUp(Machine machine) => machine.IsWell
+            && machine.Life!.Node!.Status.ChosenUpTo.Number + snapshots.EveryDecrees > leader.Status.ChosenUpTo.Number;
+    }
+
     [Checklist("24")]
     [Fact]
     public void A_node_whose_installed_snapshot_is_sound_in_itself_and_not_the_others_state_stops_at_the_next_slot_that_all_compare()

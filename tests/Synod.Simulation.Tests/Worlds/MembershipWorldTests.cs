@@ -16,6 +16,14 @@ public sealed class MembershipWorldTests(ITestOutputHelper output)
     public void A_second_group_ends_with_a_process_that_refuses_to_start(ulong seed) =>
         Assert.Empty(MembershipWorld.Run(seed).Violations);
 
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(631741080268)]
+    [InlineData(900000259)]
+    [InlineData(900000718)]
+    public void Members_catch_up_by_snapshots_of_many_pieces(ulong seed) =>
+        Assert.Empty(MembershipWorld.Run(seed).Violations);
+
     [Fact]
     public void A_member_is_promoted_although_many_decrees_are_chosen_between_its_heartbeats() =>
         Assert.Empty(MembershipWorld.Run(704).Violations);

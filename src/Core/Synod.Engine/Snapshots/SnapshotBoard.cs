@@ -38,6 +38,8 @@ internal sealed class SnapshotBoard(Action wakeCore, Action wakeApply)
     /// <summary>Whether peers need a copy of a state that stores itself.</summary>
     public CopyDemand Copy { get; } = new(wakeApply);
 
+    public SnapshotReceivers Receivers { get; } = new();
+
     /// <summary>The last snapshot of this node's own state that was completed or failed.</summary>
     public Slot OwnEnded
     {

@@ -67,6 +67,7 @@ internal sealed class SnapshotExchange
                 break;
             case SnapshotMessageKind.Fetch:
                 _board.Copy.Use(now);
+                _board.Receivers.Add(from);
                 _source.Fetch(from, packet);
                 break;
             case SnapshotMessageKind.Piece:
@@ -94,6 +95,7 @@ internal sealed class SnapshotExchange
         }
         _repair.Turn(now);
         _board.Copy.Turn(now);
+        _board.Receivers.Turn(_host, _board.Copy.IsInUse);
         while (_board.Built.TryTake(out var report))
         {
             _target.Built(now, report);

@@ -16,7 +16,8 @@ public sealed record SnapshotOptions
 
     /// <summary>
     /// A due snapshot waits until the decrees since the last snapshot are this many times as large as that snapshot.
-    /// With 0 it never waits. Without this limit, snapshots of a large state could write more bytes than the decrees.
+    /// With 0 it waits only for a peer that catches up from a snapshot. Without this limit, snapshots of a large state
+    /// could write more bytes than the decrees.
     /// </summary>
     public int JournalPerSnapshotMin { get; init; } = 2;
 

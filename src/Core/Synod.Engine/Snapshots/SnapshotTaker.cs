@@ -70,18 +70,23 @@ internal sealed class SnapshotTaker(
             return;
         }
         (_lookedAt, _lookedAtConfiguration) = (state.AppliedUpTo, configuration);
-        // While a peer catches up from a copy, a flush would trim the decrees that the peer needs next.
-        var factor = state.Stored is null ? options.Snapshots.JournalPerSnapshotMin
-            : board.Copy.IsInUse ? JournalPerCopyMax
-            : 0;
-        if (_bytesSince >= (_lastBytes + (board.Copy.IsInUse ? _lastOmitted : 0)) * factor
-            || (state.Stored is null && _lastBytes + _lastOmitted <= options.Snapshots.SmallBytesMax))
+        // The next snapshot trims the journal up to the last one. A receiver that lacks it would have to begin again.
+        var isJournalNeeded = state.Stored is null ? board.Receivers.AnyLacks(_lastSlot) : board.Copy.IsInUse;
+        if (isJournalNeeded && IsJournalCheaperThanCopy)
+        {
+            return;
+        }
+        var lastBytes = _lastBytes + (board.Copy.IsInUse ? _lastOmitted : 0);
+        if (state.Stored is not null || _bytesSince >= lastBytes * options.Snapshots.JournalPerSnapshotMin
+            || _lastBytes + _lastOmitted <= options.Snapshots.SmallBytesMax)
         {
             Begin(state);
         }
     }
 
     private bool IsTaking => _running is not null;
+
+    private bool IsJournalCheaperThanCopy => _bytesSince < (_lastBytes + _lastOmitted) * JournalPerCopyMax;
 
     private void Begin(ReplicatedState state)
     {
@@ -178,7 +183,7 @@ internal sealed class SnapshotTaker(
         }
 
         // A peer that fetches the snapshot needs the journal after it.
-        if (board.Copy.IsInUse && _bytesSince < (_lastBytes + _lastOmitted) * JournalPerCopyMax)
+        if (board.Copy.IsInUse && IsJournalCheaperThanCopy)
         {
             return false;
         }
