@@ -21,7 +21,7 @@ internal sealed record AnswerNote(
 
     private static readonly ConditionalWeakTable<Type, string> s_names = [];
 
-    /// <summary>Checksums of the paths that the answer does not store. The release 0.3.0 skips or lacks them.</summary>
+    /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
 
     public bool AreDescribed => CalculatedPaths is not null;

@@ -10,7 +10,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Tables">Its tables, cells and upgraded answers.</param>
 /// <param name="Indexes">The names of its indexes. An index exists while a member names it.</param>
 /// <param name="BytesMax">Its limit for <see cref="Rows.Bytes"/>.</param>
-/// <param name="Definitions">Its indexes, for <see cref="PreparedIndexes"/>. The release 0.3.0 gives none.</param>
+/// <param name="Definitions">Its indexes, for <see cref="PreparedIndexes"/>. A row of 0.3.0 has none.</param>
 internal sealed record InstanceShape(
     TableShape[] Tables, string[] Indexes, long BytesMax, IndexDefinition[]? Definitions = null)
 {

@@ -4,7 +4,7 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>
 /// <c>["$uncertain",[107]]</c> holds stored values whose object is not known. A version that skips the property does
-/// not notice it. One that stores the property fails, also with the release 0.3.0, because no type has such a list.
+/// not notice it. One that stores the property fails, because no type has such a list.
 /// </summary>
 internal static class UncertainMark
 {

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>One place in the JSON of a type. The release 0.3.0 has the first four values, and skips the rest.</summary>
+/// <summary>One place in the JSON of a type. The release 0.3.0 has stored only the first four values.</summary>
 /// <param name="Path">Its <see cref="JsonPlace.Path"/>.</param>
 /// <param name="Type">What it holds. It names no class of the application, because those may be renamed.</param>
 /// <param name="IsRequired">Whether the serializer refuses a value without it.</param>
