@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Synod.Hosting;
 
 namespace Synod;
@@ -37,7 +38,7 @@ internal static class DeploymentRules
         !options.Init && (options.Join || (options is { IsStrict: true, IsDeployed: true } && HasPeers(options)));
 
     /// <exception cref="NodeStartException">The node must not start with these settings.</exception>
-    public static void Require(SynodNodeOptions options)
+    public static void Require(SynodNodeOptions options, string working, ILogger log)
     {
         if (options.Alone && (options.Discovers || options.Members.Count > 1))
         {
@@ -48,8 +49,13 @@ internal static class DeploymentRules
             throw new NodeStartException($"outside Development, the settings are incomplete: {gap}");
         }
         if (options is { DataDirectory: null, Files: null } && !OnlyJoins(options)
-            && FormerDirectory(options, Environment.CurrentDirectory) is { } former)
+            && FormerDirectory(options, working) is { } former)
         {
+            if (!options.IsStrict)
+            {
+                log.BeginsBesideOtherData(former); // The directory can belong to a second node of the program.
+                return;
+            }
             var name = Path.GetFileNameWithoutExtension(former);
             throw new NodeStartException(
                 $"the Name {options.Name} would begin an empty store, but {former} has the data of the Name {name}. "

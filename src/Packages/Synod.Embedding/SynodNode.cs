@@ -236,7 +236,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         try
         {
             var settings = HostSettings.Of(_options);
-            DeploymentRules.Require(_options);
+            DeploymentRules.Require(_options, Environment.CurrentDirectory, _loggers.CreateLogger<SynodNode>());
             settings = RestoreAtStart.Run(_options, settings, _loggers.CreateLogger<SynodNode>(), cancellationToken);
             settings = Console.AddTo(States.AddTo(settings));
             if (settings.Discovery is not null)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Hosting;
 
 namespace Synod.Embedding.Tests;
@@ -89,6 +90,19 @@ public sealed class DeploymentRulesTests : IDisposable
         var found = DeploymentRules.FormerDirectory(new() { Name = name, IsStrict = isStrict }, _directory.FullName);
 
         Assert.Equal(finds ? former : null, found);
+    }
+
+    [Fact]
+    public async Task Only_a_strict_node_refuses_to_begin_beside_a_node_without_a_name()
+    {
+        var working = _directory.FullName;
+        await using var first =
+            await SynodNode.StartAsync(new SynodNodeOptions { DataDirectory = Path.Combine(working, "node.synod") });
+
+        DeploymentRules.Require(new() { Name = "second" }, working, NullLogger.Instance);
+
+        Assert.Throws<NodeStartException>(
+            () => DeploymentRules.Require(new() { Name = "second", IsStrict = true }, working, NullLogger.Instance));
     }
 
     [Fact]
