@@ -95,7 +95,8 @@ public sealed class RowTransferTests : RowsTest
 
         await RefusedAsync("Fee", "import", Exported("""[{"Net":100,"Note":null,"Fee":1.2}]"""));
         await RefusedAsync("$[0].Gross", "import", Exported("""[{"Net":100,"Gross":107}]"""));
-        await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200}]"""));
+        await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200,"Tip":1.25}]"""));
+        Assert.Contains("\"Tip\":1.25", await RowsAsync("export", "-"), StringComparison.Ordinal);
 
         string Exported(string prices) => FileOf(LineOf("a", prices + ",\"format\":0", "prices"));
     }

@@ -16,7 +16,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
         var upgraded = format.Upgrade(json.Stored.Parse(row.Json)!, row.Upgrades);
         var places = JsonPlace.AllOf(upgraded, json.ContractOf(format.Type));
         List<UnknownMembers> unknown = [.. places.Select(UnknownMembers.TakeFrom).OfType<UnknownMembers>()];
-        places.ForEach(place => ChangedProperties.Adapt(place, writers));
+        places.ForEach(place => ChangedProperties.Adapt(place, writers, hidden: []));
         unknown.ForEach(static each => each.PutBack());
         return CalculatingObject.ValuesIn(key, places, Skips);
     }
@@ -83,12 +83,14 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
     /// <summary>An index has the JSON, so it would not find the row by the value that the application sees.</summary>
     private void RefuseIndexed(RowKey key, SkippedValue value)
     {
-        if (ModelOf(value).IsDerived && value.Owner.Place.Outer is null && schema.Indexes.Any(index =>
-            index.Format.Table == key.Table && index.Definition.Columns.Any(column => column.Names[^1] == value.Name)))
+        if (IndexesOn(key, value).Any())
         {
             throw Refusal($"{key} has an indexed value at {value}, which its setter discards.");
         }
     }
+
+    private IEnumerable<DeclaredIndex> IndexesOn(RowKey key, SkippedValue value) =>
+        ModelOf(value).IsDerived && value.Owner.Place.Outer is null ? schema.IndexesOn(key.Table, value.Name) : [];
 
     /// <summary>Whether the stored shapes leave open if a skipped value is data.</summary>
     private bool IsDoubtful(RowKey key, RowFormat format, JsonPlace place, PropertyModel model)
@@ -121,7 +123,9 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
             var values = SkippedIn(key, row, format, json, new RowWriters(TableHistory.Of(before, format, json), row));
             foreach (var value in values.Where(each => each.Json is not null || (mayOmit && !ModelOf(each).IsDerived)))
             {
-                value.IsShadowed = value.Differs && IsDoubtful(key, format, value.Owner.Place, ModelOf(value));
+                // An existing index gets the value that the application sees, as in the release that has built it.
+                value.IsShadowed = value.Differs && IsDoubtful(key, format, value.Owner.Place, ModelOf(value))
+                    && !IndexesOn(key, value).Any(index => index.ExistsIn(before));
             }
             return values;
         }

@@ -47,6 +47,10 @@ internal sealed class StateSchema
             $"Declare the index of {table} on {string.Join(", ", properties)} as a property of the state. Otherwise "
             + "the cluster cannot build it at the start.");
 
+    /// <summary>The indexes that have a property of a table's rows, by its name in JSON.</summary>
+    public IEnumerable<DeclaredIndex> IndexesOn(string table, string name) => Indexes.Where(
+        index => index.Format.Table == table && index.Definition.Columns.Any(column => column.Names[^1] == name));
+
     private static void RefuseInnerRenames(TableShape table)
     {
         if (Array.Find(table.Upgrades, static u => $"{u.From}{u.To}".AsSpan().ContainsAny('.', '[')) is { } rename)

@@ -71,16 +71,21 @@ public sealed partial class ReleasedProgramTests
     public void A_getter_must_not_replace_a_stored_amount()
     {
         Update<Offer, Offer>("""{"Price":5.5,"Status":2,"IsValid":false}""");
-        Assert.Contains("$.Price", Assert.Throws<StateFormatException>(Read<Offer>).Message, StringComparison.Ordinal);
+        _rows.Run<Ledger<Offer>>(static s => s.Bills["a"].Status = OfferStatus.Draft);
+        Assert.Equal(6, Read<Offer>().Price);
+        Assert.Equal(new(5.5m, OfferStatus.Draft), Read<PlainOffer>());
     }
 
     [Fact]
-    public void A_getter_must_not_mask_a_stored_text()
+    public void A_getter_that_masks_a_text_does_not_destroy_it()
     {
         Masked.IsHidden = false;
         _rows.Run<Ledger<Masked>>(static s => s.Bills["a"] = new() { Name = "Ann" });
         Masked.IsHidden = true;
-        Assert.Contains("$.Name", Assert.Throws<StateFormatException>(Read<Masked>).Message, StringComparison.Ordinal);
+        _rows.Run<Ledger<Masked>>(static s => s.Bills["a"] = s.Bills["a"]);
+        Assert.Equal("***", Read<Masked>().Name);
+        Masked.IsHidden = false;
+        Assert.Equal("Ann", Read<Masked>().Name);
     }
 
     [Fact]
