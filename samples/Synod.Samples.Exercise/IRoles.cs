@@ -4,21 +4,22 @@ using Synod.Paxos.Essential;
 namespace Synod.Samples.Exercise;
 
 /// <summary>
-/// The four steps of basic Paxos. Each changes its <c>ref</c> argument, and returns a message or null. Keep nothing in
-/// fields, because the explorer jumps between states. An acceptor's state is on disk before its answer leaves.
+/// The four steps of basic Paxos. Each changes its <c>ref</c> argument, and returns a message or null. An acceptor's
+/// state is on disk before its answer leaves. Each process has an instance of its own, whose fields a crash erases.
+/// An exception is a crash. Keep nothing in static fields, because real processes share no memory.
 /// </summary>
 internal interface IRoles
 {
     /// <summary>Phase 1a: a proposer begins, or tries again. The message goes to all acceptors.</summary>
     Prepare Begin(NodeId self, ref ProposerState state);
 
-    /// <summary>Phase 1b: an acceptor is asked for a promise.</summary>
+    /// <summary>Phase 1b: an acceptor is asked for a promise. The answer goes to the proposer that asked.</summary>
     Promise? OnPrepare(NodeId self, ref AcceptorState state, Prepare prepare);
 
     /// <summary>Phase 2a: a proposer gets a promise. The message goes to all acceptors.</summary>
     Accept? OnPromise(Configuration cluster, ref ProposerState state, Promise promise);
 
-    /// <summary>Phase 2b: an acceptor is asked to accept a value.</summary>
+    /// <summary>Phase 2b: an acceptor is asked to accept a value. The answer goes to the learner.</summary>
     Accepted? OnAccept(NodeId self, ref AcceptorState state, Accept accept);
 }
 

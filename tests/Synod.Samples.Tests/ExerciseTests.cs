@@ -1,111 +1,116 @@
 using Synod.Paxos;
 using Synod.Paxos.Essential;
 using Synod.Samples.Exercise;
+using Synod.Samples.Exercise.Judging;
+using Synod.Samples.Tests.Answers;
 
 namespace Synod.Samples.Tests;
 
-/// <summary>The exercise refutes the usual mistakes of students, and accepts a correct answer.</summary>
+/// <summary>The exercise passes correct answers of any form, and refutes each wrong one with a real run.</summary>
 public sealed class ExerciseTests
 {
-    public enum Mistake
-    {
-        NeverAccepts,
-        IgnoresReportedValues,
-        BreaksPromise,
-        KeepsOldPromises,
-        CountsOtherBallots,
-        AdoptsLastValue,
-        AcceptsWithoutPromising,
-        CollectsAfterCrash,
-    }
-
     [Fact]
     public void The_given_roles_choose_two_values()
     {
-        var report = Refute(new YourRoles());
         // Each proposer needs a start, a Prepare, a Promise and two Accepts.
-        Assert.Contains("2. Two proposers: wrong. The shortest counter-example has 10 steps.", report);
-        Assert.Contains("violated: agreement", report);
+        Assert.Contains("2. Two proposers: wrong. Two values are chosen in 10 steps.", Refute(() => new YourRoles()));
     }
 
     [Theory]
-    [InlineData(Mistake.NeverAccepts, "It never happens that a value is chosen")]
-    [InlineData(Mistake.IgnoresReportedValues, "Two proposers: wrong")]
-    [InlineData(Mistake.BreaksPromise, "Two proposers: wrong")]
-    [InlineData(Mistake.KeepsOldPromises, "try again: wrong")]
-    [InlineData(Mistake.CountsOtherBallots, "try again: wrong")]
-    [InlineData(Mistake.AdoptsLastValue, "try again: wrong")]
-    [InlineData(Mistake.AcceptsWithoutPromising, "try again: wrong")]
-    [InlineData(Mistake.CollectsAfterCrash, "crash: wrong")]
+    [InlineData(typeof(Solution))]
+    [InlineData(typeof(ReadsRepeatedPromises))]
+    [InlineData(typeof(RepeatsMessages))]
+    [InlineData(typeof(SendsRefusals))]
+    [InlineData(typeof(CollectsInFields))]
+    [InlineData(typeof(KeepsBallotsApart))]
+    [InlineData(typeof(HasEndlessStates))]
+    [InlineData(typeof(RefusesByThrowing))]
+    [InlineData(typeof(UsesTheLibrary))]
     [Trait("Category", "Slow")]
-    public void One_mistake_is_refuted(Mistake mistake, string verdict) =>
-        Assert.Contains(verdict, Refute(new MistakenRoles(mistake)));
+    public void A_correct_answer_passes(Type answer)
+    {
+        using var report = new StringWriter();
+        Assert.True(Examination.Run(FactoryOf(answer), report), report.ToString());
+        Assert.Equal(answer == typeof(RefusesByThrowing), report.ToString().Contains("has thrown an exception"));
+    }
+
+    [Theory]
+    [InlineData(typeof(IgnoresReportedValues))]
+    [InlineData(typeof(BreaksPromise))]
+    [InlineData(typeof(PromisesEveryBallot))]
+    [InlineData(typeof(KeepsOldPromises))]
+    [InlineData(typeof(CountsOtherBallots))]
+    [InlineData(typeof(CountsMessages))]
+    [InlineData(typeof(AdoptsLastValue))]
+    [InlineData(typeof(ComparesOnlyRounds))]
+    [InlineData(typeof(AcceptsWithoutPromising))]
+    [InlineData(typeof(KeepsFirstBallotOfValue))]
+    [InlineData(typeof(ReportsPromiseAsAccepted))]
+    [InlineData(typeof(CollectsAfterAccept))]
+    [InlineData(typeof(CollectsAfterCrash))]
+    [InlineData(typeof(ReusesBallotAfterCrash))]
+    [InlineData(typeof(KeepsPromiseInMemory))]
+    [Trait("Category", "Slow")]
+    public void An_unsafe_answer_chooses_two_values(Type answer) =>
+        Assert.Contains("wrong. Two values are chosen", Refute(FactoryOf(answer)));
+
+    [Theory]
+    [InlineData(typeof(NeverAccepts))]
+    [InlineData(typeof(WaitsForAllAcceptors))]
+    [InlineData(typeof(NeedsTheLastAcceptor))]
+    [InlineData(typeof(AcceptsOnlyOnce))]
+    [InlineData(typeof(AcceptsOnlyOneValue))]
+    [InlineData(typeof(RefusesThePromisedBallot))]
+    [InlineData(typeof(NeverRaisesItsBallot))]
+    [InlineData(typeof(GivesUpAfterCrash))]
+    [InlineData(typeof(ProposesAConstant))]
+    [InlineData(typeof(ThrowsAtEmptyPromise))]
+    [Trait("Category", "Slow")]
+    public void A_stalling_answer_makes_no_progress(Type answer) =>
+        Assert.Contains("wrong. There is no progress with a sound majority.", Refute(FactoryOf(answer)));
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void The_solution_passes_all_levels()
+    public void A_report_names_the_step_that_throws() =>
+        Assert.Contains("ThrowsAtEmptyPromise.OnPromise", Refute(() => new ThrowsAtEmptyPromise()));
+
+    [Fact]
+    public void A_message_arrives_only_after_it_was_sent()
     {
-        using var report = new StringWriter();
-        Assert.True(Examination.Run(new Solution(), report), report.ToString());
+        var run = new Run(Level.All[0], () => new Solution());
+        var prepare = run.Apply(new Attempt(0))[0];
+        var promise = Assert.Single(run.Apply(prepare));
+
+        Assert.Equal([new Attempt(0), prepare], run.Replay([new Attempt(0), promise, prepare]).Steps);
     }
 
-    private static string Refute(IRoles roles)
+    [Fact]
+    public void Memory_that_outlives_a_run_gives_no_counter_example()
+    {
+        HashSet<(NodeId, Prepare)> shared = [];
+        var report = Refute(() => new AnswersOnce(shared));
+        Assert.Contains("undecided", report);
+        Assert.DoesNotContain("wrong", report);
+    }
+
+    private static Func<IRoles> FactoryOf(Type answer) => () => (IRoles)Activator.CreateInstance(answer)!;
+
+    private static string Refute(Func<IRoles> createRoles)
     {
         using var report = new StringWriter();
-        Assert.False(Examination.Run(roles, report));
+        Assert.False(Examination.Run(createRoles, report), report.ToString());
         return report.ToString();
     }
 
-    private sealed class MistakenRoles(Mistake mistake) : IRoles
+    private sealed class AnswersOnce(HashSet<(NodeId, Prepare)> answered) : Answer
     {
-        private readonly Solution _right = new();
-
-        public Prepare Begin(NodeId self, ref ProposerState state)
+        public override Promise? OnPrepare(NodeId self, ref AcceptorState state, Prepare prepare)
         {
-            var promises = state.Promises;
-            var prepare = _right.Begin(self, ref state);
-            if (mistake == Mistake.KeepsOldPromises)
+            if (!answered.Add((self, prepare)))
             {
-                state.Promises = promises;
+                return null;
             }
-            return prepare;
-        }
-
-        public Promise? OnPrepare(NodeId self, ref AcceptorState state, Prepare prepare) =>
-            _right.OnPrepare(self, ref state, prepare);
-
-        public Accept? OnPromise(Configuration cluster, ref ProposerState state, Promise promise)
-        {
-            if (mistake == Mistake.CollectsAfterCrash && promise.Ballot == state.Ballot && state.Promises.Count == 0)
-            {
-                state.IsCollecting = true;
-            }
-            var accept = _right.OnPromise(cluster, ref state, mistake switch
-            {
-                Mistake.IgnoresReportedValues => promise with { AcceptedValue = null },
-                Mistake.CountsOtherBallots => promise with { Ballot = state.Ballot },
-                _ => promise,
-            });
-            if (mistake == Mistake.AdoptsLastValue)
-            {
-                state.HighestAccepted = Ballot.None;
-            }
-            return accept;
-        }
-
-        public Accepted? OnAccept(NodeId self, ref AcceptorState state, Accept accept)
-        {
-            var promised = state.Promised;
-            if (mistake == Mistake.BreaksPromise)
-            {
-                state = state with { Promised = Ballot.None };
-            }
-            var accepted = _right.OnAccept(self, ref state, accept);
-            if (mistake == Mistake.AcceptsWithoutPromising)
-            {
-                state = state with { Promised = promised };
-            }
-            return mistake == Mistake.NeverAccepts ? null : accepted;
+            return base.OnPrepare(self, ref state, prepare);
         }
     }
 }
