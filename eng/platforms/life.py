@@ -211,6 +211,7 @@ class Life:
 
         def start(instance: Process) -> None:
             instance.start("--urls", f"http://{stores.HOST}:{instance.port}", f"--Synod:Name={instance.name}",
+                           "--environment=Development",
                            *(f"--Synod:Members:{each.name}={each.peer_url}" for each in instances))
 
         for instance in instances:

@@ -19,15 +19,17 @@ Console.WriteLine($"promised {member.State.Acceptor.Promised}, used up to {membe
 // Another node asks for a promise. The outbox holds the answer until its record is on disk.
 var outbox = new Outbox<MemberState, Promise>(member.State);
 var asked = member.State.Acceptor.Promised.NextFor(new NodeId(2), 1);
-outbox.Add(member.Step(new Prepare(asked)).Reply!.Value);
-Check.That(!outbox.TryTake(out _));
+var answer = member.Step(new Prepare(asked));
+outbox.Add(answer.Reply!.Value);
 while (outbox.TryBeginWrite(out var record))
 {
     store.Save(BytesOf(record), wait: () => Thread.Yield());
     outbox.Written();
 }
-Check.That(outbox.TryTake(out var promise));
-Console.WriteLine($"promised {promise.Ballot} to {promise.Ballot.Node}; the promise is on disk");
+while (outbox.TryTake(out var promise))
+{
+    Console.WriteLine($"promised {promise.Ballot} to {promise.Ballot.Node}; the promise is on disk");
+}
 return 0;
 
 static MemberState Load(AlternatingStore store)

@@ -14,7 +14,11 @@ app.MapPost("/orders/{id}/ship", async (int id, ILocks locks, IKeys keys, Cancel
     (await keys.CommitAsync(write, ct)).EnsureDone();
     return $"Shipped with fencing token {held.FencingToken}.\n";
 });
-app.MapGet("/orders/{id}", async (int id, IKeys keys) => $"{(await keys.GetAsync($"orders/{id}"))?.Value}\n");
+app.MapGet("/orders/{id}", async (int id, IKeys keys) =>
+{
+    var order = await keys.GetAsync($"orders/{id}");
+    return $"{order?.Value}\n";
+});
 app.Run();
 
 // Only the elected instance runs this. If it dies, another one takes over.

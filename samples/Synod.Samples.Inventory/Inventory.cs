@@ -6,22 +6,50 @@ internal sealed class Inventory() : TypedStateMachine(InventoryJson.Default)
 {
     public Table<int> Stock => Table<int>("stock");
     public Table<Reserve> Orders => Table<Reserve>("orders");
-    public int Add(string item, int count) => Stock[item] = checked(Stock.GetValueOrDefault(item) + count);
+
+    public int Add(string item, int count)
+    {
+        var total = checked(Stock.GetValueOrDefault(item) + count);
+        Stock[item] = total;
+        return total;
+    }
 }
+
 internal sealed record Restock(string Item, ushort Count) : ICommand<Inventory, int>
 {
     public int Apply(Inventory state) => state.Add(Item, Count);
 }
+
 internal sealed record Reserve(string Order, string Item, ushort Count) : ICommand<Inventory, bool>
 {
-    public bool Apply(Inventory state) => state.Stock.GetValueOrDefault(Item) >= Count
-        && state.Orders.TryAdd(Order, this) && state.Add(Item, -Count) >= 0;
-}
-internal sealed record Cancel(string Order) : ICommand<Inventory, bool>
-{
-    public bool Apply(Inventory state) => state.Orders.Remove(Order, out var it) && state.Add(it.Item, it.Count) >= 0;
+    public bool Apply(Inventory state)
+    {
+        if (state.Stock.GetValueOrDefault(Item) < Count || state.Orders.ContainsKey(Order))
+        {
+            return false;
+        }
+        state.Orders[Order] = this;
+        state.Add(Item, -Count);
+        return true;
+    }
 }
 
-[JsonSerializable(typeof(Restock)), JsonSerializable(typeof(Reserve)), JsonSerializable(typeof(Cancel))]
+internal sealed record Cancel(string Order) : ICommand<Inventory, bool>
+{
+    public bool Apply(Inventory state)
+    {
+        if (!state.Orders.TryGetValue(Order, out var reserved))
+        {
+            return false;
+        }
+        state.Orders.Remove(Order);
+        state.Add(reserved.Item, reserved.Count);
+        return true;
+    }
+}
+
+[JsonSerializable(typeof(Restock))]
+[JsonSerializable(typeof(Reserve))]
+[JsonSerializable(typeof(Cancel))]
 internal sealed partial class InventoryJson : JsonSerializerContext;
 // end of page

@@ -1,14 +1,15 @@
 // An inventory that the instances of a web application replicate. See Inventory.cs and docs/dotnet/typed-state.md.
 //
-//     dotnet run --project samples/Synod.Samples.Inventory --urls http://127.0.0.1:5101 --environment Development
+//     dotnet run --project samples/Synod.Samples.Inventory --urls http://127.0.0.1:5101
 //     curl -X POST 'http://127.0.0.1:5101/stock/pen?count=5&delivery=d1'
 //     curl -X PUT 'http://127.0.0.1:5101/orders/o1?item=pen&count=2'
 //
 // The console is at http://127.0.0.1:5101/synod/. This program also works trimmed, and with Native AOT.
+using System.Text.Json.Serialization;
 using Synod;
 
 var builder = WebApplication.CreateSlimBuilder(args);
-builder.Services.AddSynodNode().AddStateMachine<Inventory>("inventory");
+builder.Services.AddSynodMember().AddStateMachine<Inventory>("inventory");
 builder.Configuration.AddSynod();
 builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(AnswerJson.Default));
 var app = builder.Build();
@@ -30,6 +31,6 @@ if (app.Environment.IsDevelopment())
 }
 app.Run();
 
-[System.Text.Json.Serialization.JsonSerializable(typeof(int))]
-[System.Text.Json.Serialization.JsonSerializable(typeof(bool))]
-internal sealed partial class AnswerJson : System.Text.Json.Serialization.JsonSerializerContext;
+[JsonSerializable(typeof(int))]
+[JsonSerializable(typeof(bool))]
+internal sealed partial class AnswerJson : JsonSerializerContext;

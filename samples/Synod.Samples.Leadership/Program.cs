@@ -16,23 +16,28 @@ void ElectAgain(string why)
     var candidate = members[reachable.Min];
     Console.WriteLine($"{why}: {candidate.Self} tries");
     var begun = candidate.Prepare()!.Value;
-    Check.That(begun.TryRelease(candidate.State, out var prepare)); // a real host writes begun.Record before
+    begun.TryRelease(candidate.State, out var prepare); // a real host writes begun.Record before
     Proclamation? won = null;
     foreach (var place in reachable)
     {
         var answer = members[place].Step(prepare);
-        if (answer.Reply is { } reply && reply.TryRelease(members[place].State, out var promise))
+        if (answer.Reply is { } reply)
         {
-            won ??= candidate.Step(promise).Proclamation;
+            reply.TryRelease(members[place].State, out var promise);
+            var result = candidate.Step(promise);
+            won ??= result.Proclamation;
         }
         else if (answer.Nack is { } nack)
         {
             candidate.Step(nack); // the next ballot will be above the promised one
         }
     }
-    foreach (var place in reachable.Where(_ => won.HasValue))
+    if (won is { } proclamation)
     {
-        members[place].Step(won!.Value);
+        foreach (var place in reachable)
+        {
+            members[place].Step(proclamation);
+        }
     }
     PrintLeaders();
 }

@@ -1,10 +1,23 @@
 // page: object-database
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Synod;
 using Synod.Objects.Client;
 
-// With servers, replace the next two lines: ObjectStore.Connect<Shop>("zeo://10.0.0.1:8100,10.0.0.2:8100")
-await using var node = await SynodNode.StartAsync(new SynodNodeOptions().AddObjectStore("shop"));
-await using var store = node.OpenObjectStore<Shop>("shop");
+var builder = Host.CreateApplicationBuilder();
+builder.Logging.SetMinimumLevel(LogLevel.Error);
+var member = builder.Services.AddSynodMember(options =>
+{
+    options.DataDirectory = "shop.synod";
+    options.Alone = true;
+});
+member.AddObjectStore<Shop>("shop");
+using var host = builder.Build();
+await host.StartAsync();
+
+// With servers, you need no host: ObjectStore.Connect<Shop>("zeo://10.0.0.1:8100,10.0.0.2:8100")
+var store = host.Services.GetRequiredService<ObjectStore<Shop>>();
 
 // A transaction: everything that it changes is stored, or nothing.
 await store.WriteAsync(async shop =>
@@ -36,6 +49,8 @@ await store.ReadAsync(async shop =>
         Console.WriteLine($"Order {number}: {order.Total}");
     }
 });
+
+await host.StopAsync();
 
 // The root of the database. Everything that it refers to is stored.
 internal sealed class Shop

@@ -12,9 +12,11 @@ internal static class CounterSilo
 {
     public static async Task RunAsync(int number, int silos, string directory, int port)
     {
-        var builder = Host.CreateApplicationBuilder();
+        // In Development, empty members create their cluster. Elsewhere they need Init at their first start.
+        var settings = new HostApplicationBuilderSettings { EnvironmentName = Environments.Development };
+        var builder = Host.CreateApplicationBuilder(settings);
         builder.Logging.SetMinimumLevel(LogLevel.Critical);
-        builder.Services.AddSynodNode(options =>
+        builder.Services.AddSynodMember(options =>
         {
             options.Name = $"silo{number}";
             options.DataDirectory = Path.Combine(directory, options.Name);

@@ -41,7 +41,8 @@ using (var client = builder.Build())
     var grains = client.Services.GetRequiredService<IClusterClient>();
     var counters = Enumerable.Range(1, Grains).Select(page => grains.GetGrain<ICounter>($"page {page}")).ToList();
     await Task.WhenAll(counters.Select(counter => RepeatAsync(counter.StartReminderAsync)));
-    var home = (await VisitAsync(counters, "at the start"))[0].ProcessId;
+    var tallies = await VisitAsync(counters, "at the start");
+    var home = tallies[0].ProcessId;
 
     var victim = Array.FindIndex(silos, silo => silo.Id == home);
     silos[victim].Kill();
@@ -86,7 +87,8 @@ static async Task<Tally[]> VisitAsync(List<ICounter> counters, string occasion)
 static async Task<Tally> RepeatAsync(Func<Task<Tally>> call, Func<Tally, bool>? until = null)
 {
     Exception? failure = null;
-    for (var waited = Stopwatch.StartNew(); waited.Elapsed < TimeSpan.FromMinutes(3); await Task.Delay(250))
+    var waited = Stopwatch.StartNew();
+    while (waited.Elapsed < TimeSpan.FromMinutes(3))
     {
         try
         {
@@ -100,6 +102,7 @@ static async Task<Tally> RepeatAsync(Func<Task<Tally>> call, Func<Tally, bool>? 
         {
             failure = e;
         }
+        await Task.Delay(250);
     }
     throw new TimeoutException("a grain does not answer, or its reminder does not fire", failure);
 }
@@ -112,7 +115,10 @@ async Task<Process> StartAsync(int silo)
         RedirectStandardInput = true, // Its end stops the silo, also if this process is killed.
         RedirectStandardOutput = true,
     })!;
-    return await process.StandardOutput.ReadLineAsync() is "ready"
-        ? process
-        : throw new InvalidOperationException($"silo {silo} has not started");
+    var line = await process.StandardOutput.ReadLineAsync();
+    if (line != "ready")
+    {
+        throw new InvalidOperationException($"silo {silo} has not started");
+    }
+    return process;
 }

@@ -36,15 +36,22 @@ internal sealed class MapDatabase
     /// <summary>Closes the database when no state uses it any more.</summary>
     public void Close()
     {
-        if (--_users == 0)
+        _users--;
+        if (_users == 0)
         {
             _database.Dispose();
         }
     }
 
-    public ColumnFamilyHandle EntriesOf(ulong state) => _states.Add(state)
-        ? _database.CreateColumnFamily(new ColumnFamilyOptions(), NameOf(state))
-        : _database.GetColumnFamily(NameOf(state));
+    public ColumnFamilyHandle EntriesOf(ulong state)
+    {
+        if (_states.Contains(state))
+        {
+            return _database.GetColumnFamily(NameOf(state));
+        }
+        _states.Add(state);
+        return _database.CreateColumnFamily(new ColumnFamilyOptions(), NameOf(state));
+    }
 
     public void Drop(ulong state)
     {

@@ -83,7 +83,8 @@ internal sealed class RocksDbMap : IStateMachine, IDisposable
     {
         Applied++;
         var reader = new ByteReader(command.ToArray());
-        var (key, value) = (reader.Bytes(), reader.Bytes());
+        var key = reader.Bytes();
+        var value = reader.Bytes();
         var isSound = !reader.IsBad && reader.IsAtEnd;
         if (isSound)
         {
@@ -107,8 +108,14 @@ internal sealed class RocksDbMap : IStateMachine, IDisposable
         return new Cursor(_database.NewIterator(_entries).SeekToFirst(), _slot, EffectSum);
     }
 
-    public ISnapshotBuilder? BuildFromSnapshot(byte formatVersion) =>
-        formatVersion == FormatVersion ? new Builder(new RocksDbMap(this)) : null;
+    public ISnapshotBuilder? BuildFromSnapshot(byte formatVersion)
+    {
+        if (formatVersion != FormatVersion)
+        {
+            return null;
+        }
+        return new Builder(new RocksDbMap(this));
+    }
 
     public void Dispose()
     {
@@ -132,7 +139,10 @@ internal sealed class RocksDbMap : IStateMachine, IDisposable
         batch.Put(ProgressKey, progress.Span.ToArray());
         isSynced |= !_isInUse; // Otherwise the old state could be gone after a crash, and the new one not yet in use.
         _database.Write(batch, isSynced ? Synced : Unsynced);
-        DurableUpTo = isSynced ? _slot : DurableUpTo;
+        if (isSynced)
+        {
+            DurableUpTo = _slot;
+        }
         if (!_isInUse)
         {
             _isInUse = true;
@@ -161,11 +171,12 @@ internal sealed class RocksDbMap : IStateMachine, IDisposable
                 into.U64(effectSum);
                 Written++;
             }
-            for (; entries.Valid() && into.Length < bytesMax; entries.Next())
+            while (entries.Valid() && into.Length < bytesMax)
             {
                 into.Bytes(entries.GetKeySpan());
                 into.Bytes(entries.GetValueSpan());
                 Written++;
+                entries.Next();
             }
             return entries.Valid();
         }
@@ -189,7 +200,8 @@ internal sealed class RocksDbMap : IStateMachine, IDisposable
             using var batch = new WriteBatch();
             while (!reader.IsAtEnd)
             {
-                var (key, value) = (reader.Bytes(), reader.Bytes());
+                var key = reader.Bytes();
+                var value = reader.Bytes();
                 batch.Put(key.Span, value.Span, map._entries);
                 Taken++;
             }

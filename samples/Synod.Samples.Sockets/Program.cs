@@ -1,5 +1,6 @@
 // One of three processes that agree on a value over UDP. Kill any of them at any time, and start it again with
-// another value: all of them always print the same one. See docs/learn-paxos/the-paxos-library-in-a-program.md.
+// another value: all of them always print the same one. See docs/learn-paxos/three-processes-agree.md.
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Synod.Paxos;
@@ -11,14 +12,17 @@ using Nack = Synod.Paxos.Practical.Nack;
 
 const int ValueLengthMax = 1000; // A message must fit into a datagram.
 
-if (args is not ["1" or "2" or "3", { Length: <= ValueLengthMax } wish, ..]
-    || !int.TryParse(args.ElementAtOrDefault(2) ?? "21200", out var port) || port is < 0 or > IPEndPoint.MaxPort - 3)
+if (args is not ["1" or "2" or "3", var wish, ..] || wish.Length > ValueLengthMax)
 {
-    Console.Error.WriteLine($"arguments: 1|2|3 VALUE [PORT], with a value of at most {ValueLengthMax} characters");
-    return 2;
+    return ShowUsage();
+}
+var portText = args.Length > 2 ? args[2] : "21200";
+if (!ushort.TryParse(portText, out var port) || port > IPEndPoint.MaxPort - 3)
+{
+    return ShowUsage();
 }
 var cluster = Configuration.OfMajority(3);
-var self = cluster.Voters[args[0][0] - '1'];
+var self = new NodeId(uint.Parse(args[0], CultureInfo.InvariantCulture));
 
 // A crash during a write leaves the previous state. A damaged state stops the process, because it may hold a promise.
 using var directory = new LockedDirectory($"paxos-{self}.synod");
@@ -43,7 +47,8 @@ while (true)
     else if (learner.Chosen is null)
     {
         var begun = proposer.Prepare(above: rival);
-        Send(Save(durable with { Mark = begun.Record }, begun), cluster.Voters);
+        var prepare = Save(durable with { Mark = begun.Record }, begun);
+        Send(prepare, cluster.Voters);
     }
 }
 
@@ -51,24 +56,52 @@ void Handle(object? message)
 {
     switch (message)
     {
-        case Prepare prepare when acceptor.Step(prepare) is { } promise:
-            Send(Save(durable with { Acceptor = promise.Record }, promise), prepare.Ballot.Node);
-            break;
-        case Prepare refused:
-            Send(new Nack(self, refused.Ballot, acceptor.State.Promised), refused.Ballot.Node);
+        case Prepare prepare:
+            OnPrepare(prepare);
             break;
         case Nack nack:
             rival = Ballot.Max(rival, nack.Promised);
             break;
-        case Promise promise when proposer.Step(promise) is { } accept:
-            Send(accept, cluster.Voters);
+        case Promise promise:
+            if (proposer.Step(promise) is { } proposal)
+            {
+                Send(proposal, cluster.Voters);
+            }
             break;
-        case Accept accept when acceptor.Step(accept) is { } accepted:
-            Send(Save(durable with { Acceptor = accepted.Record }, accepted), cluster.Voters);
+        case Accept accept:
+            OnAccept(accept);
             break;
-        case Accepted accepted when learner.Step(accepted) is { } chosen:
-            Console.WriteLine($"chosen: {chosen}");
+        case Accepted accepted:
+            if (learner.Step(accepted) is { } chosen)
+            {
+                Console.WriteLine($"chosen: {chosen}");
+            }
             break;
+    }
+}
+
+void OnPrepare(Prepare prepare)
+{
+    var answer = acceptor.Step(prepare);
+    if (answer is { } waiting)
+    {
+        var promise = Save(durable with { Acceptor = waiting.Record }, waiting);
+        Send(promise, prepare.Ballot.Node);
+    }
+    else
+    {
+        Send(new Nack(self, prepare.Ballot, acceptor.State.Promised), prepare.Ballot.Node);
+    }
+}
+
+// page: durable-acceptor
+void OnAccept(Accept accept)
+{
+    var answer = acceptor.Step(accept);
+    if (answer is { } waiting)
+    {
+        var accepted = Save(durable with { Acceptor = waiting.Record }, waiting);
+        Send(accepted, cluster.Voters);
     }
 }
 
@@ -79,9 +112,10 @@ TMessage Save<TRecord, TMessage>(MemberState state, AfterWrite<TRecord, TMessage
 {
     store.Save(PaxosCodec.Encode(state), wait: () => Thread.Sleep(1)); // Save polls until the disk has synced.
     durable = state;
-    Check.That(step.TryRelease(step.Record, out var message));
+    step.TryRelease(step.Record, out var message);
     return message;
 }
+// end of page
 
 void Send(object message, params IEnumerable<NodeId> receivers)
 {
@@ -106,3 +140,9 @@ object? Receive()
 }
 
 IPEndPoint AddressOf(NodeId node) => new(IPAddress.Loopback, port + (int)node.Number);
+
+static int ShowUsage()
+{
+    Console.Error.WriteLine($"arguments: 1|2|3 VALUE [PORT], with a value of at most {ValueLengthMax} characters");
+    return 2;
+}

@@ -3,17 +3,15 @@
 //
 // The counter itself is in Counter.cs. This file starts the processes; with the arguments "member NUMBER DIRECTORY
 // PORT" it is one of them.
-using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Synod.Contracts;
-using Synod.Engine.Requests;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod;
+using Synod.Client;
 
 const int Members = 3;
-const string Group = "counter";
 
 if (args is ["member", var number, var directory, var firstPort])
 {
@@ -25,7 +23,10 @@ if (args is ["member", var number, var directory, var firstPort])
 var data = Directory.CreateTempSubdirectory("synod-counter-").FullName;
 var port = args.Length > 0 ? int.Parse(args[0], CultureInfo.InvariantCulture) : 21000;
 var processes = Enumerable.Range(1, Members).Select(member => Start(member, data, port)).ToList();
-processes.ForEach(static process => Expect(process, "ready"));
+foreach (var process in processes)
+{
+    Expect(process, "ready");
+}
 Console.WriteLine("three members count; killing member 2");
 processes[1].Kill();
 await processes[1].WaitForExitAsync();
@@ -38,11 +39,12 @@ foreach (var process in processes)
     process.StandardInput.WriteLine("stop");
     Expect(process, "stopped");
 }
-var totals = new List<string?>();
+var totals = new List<long>();
 foreach (var process in processes)
 {
     process.StandardInput.WriteLine("total");
-    totals.Add(process.StandardOutput.ReadLine());
+    var line = process.StandardOutput.ReadLine();
+    totals.Add(long.Parse(line!, CultureInfo.InvariantCulture));
 }
 foreach (var process in processes)
 {
@@ -51,12 +53,13 @@ foreach (var process in processes)
 }
 Directory.Delete(data, recursive: true);
 Console.WriteLine($"totals: {string.Join(", ", totals)}");
-return totals.Distinct().Count() == 1 && long.TryParse(totals[0], CultureInfo.InvariantCulture, out var total)
-    && total > 0 ? 0 : 1;
+var areEqual = totals.Distinct().Count() == 1;
+return areEqual && totals[0] > 0 ? 0 : 1;
 
 static void Expect(Process process, string line)
 {
-    if (process.StandardOutput.ReadLine() is var found && found != line)
+    var found = process.StandardOutput.ReadLine();
+    if (found != line)
     {
         throw new InvalidOperationException($"a member wrote \"{found}\" instead of \"{line}\"");
     }
@@ -71,85 +74,64 @@ static Process Start(int member, string data, int port) => Process.Start(new Pro
 
 static async Task RunMemberAsync(int number, string directory, int firstPort)
 {
-    NodeUrl Url(int member, int offset) => new("127.0.0.1", firstPort + (10 * member) + offset);
+    // In Development, empty members create their cluster. Elsewhere they need Init at their first start.
+    var settings = new HostApplicationBuilderSettings { EnvironmentName = Environments.Development };
+    var builder = Host.CreateApplicationBuilder(settings);
     // Standard output is for the first process, so warnings go to the console as errors.
-    using var loggers = LoggerFactory.Create(static builder => builder.SetMinimumLevel(LogLevel.Warning).AddConsole(
-        static options => options.LogToStandardErrorThreshold = LogLevel.Trace));
-    await using var host = await NodeHost.StartAsync(
-        new NodeHostOptions
-        {
-            Name = $"n{number}",
-            DataDirectory = directory,
-            ListenClientUrls = [Url(number, 0)],
-            AdvertiseClientUrls = [Url(number, 0)],
-            ListenPeerUrl = Url(number, 1),
-            InitialCluster =
-                [.. Enumerable.Range(1, Members).Select(member => new ClusterMember($"n{member}", Url(member, 1)))],
-            Groups = [new GroupOptions { Number = 1, Name = Group, Create = static _ => new Counter() }],
-        },
-        loggers);
-    var node = host.Group(Group);
-    var adds = true;
-    var adding = Task.Run(async () =>
+    builder.Logging.SetMinimumLevel(LogLevel.Warning);
+    builder.Logging.AddConsole(options => options.LogToStandardErrorThreshold = LogLevel.Trace);
+    var synod = builder.Services.AddSynodMember(options =>
     {
-        var hasAdded = false;
-        while (Volatile.Read(ref adds))
+        options.Name = $"n{number}";
+        options.DataDirectory = directory;
+        for (var member = 1; member <= Members; member++)
         {
-            var add = new Add(1);
-            node.Submit(add);
-            var isDone = await add.Total is not null;
-            if (node.Fault is { } fault)
-            {
-                throw new InvalidOperationException(fault);
-            }
-            if (isDone && !hasAdded)
-            {
-                hasAdded = true;
-                Console.WriteLine("ready");
-            }
+            options.Members[$"n{member}"] = $"http://127.0.0.1:{firstPort + (10 * member) + 1}";
         }
     });
+    synod.AddStateMachine<Counter>("counter");
+    using var host = builder.Build();
+    await host.StartAsync();
+
+    var counter = host.Services.GetRequiredService<Replicated<Counter>>();
+    using var stopping = new CancellationTokenSource();
+    var adding = Task.Run(() => KeepAddingAsync(counter, stopping.Token));
     while (await Console.In.ReadLineAsync() is { } line)
     {
         if (line == "stop")
         {
-            Volatile.Write(ref adds, false);
+            await stopping.CancelAsync();
             await adding;
             Console.WriteLine("stopped");
         }
         else
         {
-            var read = new Read();
-            node.Submit(read);
-            Console.WriteLine(await read.Total);
+            // The total includes every number that was added before, on any member.
+            var total = await counter.ReadAsync(state => state.Total);
+            Console.WriteLine(total);
         }
     }
+    await stopping.CancelAsync();
+    await adding;
+    await host.StopAsync();
 }
 
-/// <summary>
-/// Adds a number. The result is the total right after it, or null if it is not known whether the number was added.
-/// </summary>
-internal sealed class Add(long number) : CommandRequest(Counter.Add(number))
+static async Task KeepAddingAsync(Replicated<Counter> counter, CancellationToken stopping)
 {
-    private readonly TaskCompletionSource<long?> _total = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public Task<long?> Total => _total.Task;
-
-    // The bytes, because a retry of a client session gets only them.
-    public override void Applied(Outcome outcome, IStateMachine state) =>
-        _total.SetResult(BinaryPrimitives.ReadInt64LittleEndian(outcome.ToBytes().Span));
-
-    public override void Fail(Failure failure) => _total.SetResult(null);
-}
-
-/// <summary>Reads the total. It includes every number that was added before.</summary>
-internal sealed class Read() : QueryRequest(linearizable: true)
-{
-    private readonly TaskCompletionSource<long?> _total = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public Task<long?> Total => _total.Task;
-
-    public override void Run(IStateMachine state) => _total.SetResult(((Counter)state).Total);
-
-    public override void Fail(Failure failure) => _total.SetResult(null);
+    var hasAdded = false;
+    while (!stopping.IsCancellationRequested)
+    {
+        // The last command is not cancelled, because it could then be applied after a total was read.
+        var result = await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None);
+        if (result is not Done)
+        {
+            Console.Error.WriteLine($"an addition is not confirmed: {result}");
+            await Task.Delay(TimeSpan.FromMilliseconds(100), CancellationToken.None);
+        }
+        else if (!hasAdded)
+        {
+            hasAdded = true;
+            Console.WriteLine("ready");
+        }
+    }
 }

@@ -1,6 +1,6 @@
 // A ticket shop in two versions. See the folders First and Second, and docs/dotnet/tables.md.
 //
-//     dotnet run --project samples/Synod.Samples.Tickets --urls http://127.0.0.1:5101 --environment Development
+//     dotnet run --project samples/Synod.Samples.Tickets --urls http://127.0.0.1:5101
 //     curl -N http://127.0.0.1:5101/shows/hamlet/live
 //     curl -X POST 'http://127.0.0.1:5101/shows/hamlet/A1/hold?customer=ann'
 //     curl -X POST 'http://127.0.0.1:5101/shows/hamlet/A1/buy?customer=ann&payment=p1'
@@ -18,9 +18,15 @@ if (builder.Environment.IsDevelopment())
     builder.Configuration["Synod:AllowDataAccess"] ??= "true";
     builder.Configuration["Synod:AllowRowEdits"] ??= "true";
 }
-var app = builder.Configuration["Version"] == "2"
-    ? Synod.Samples.Tickets.Second.Routes.Build(builder)
-    : Synod.Samples.Tickets.First.Routes.Build(builder);
+WebApplication app;
+if (builder.Configuration["Version"] == "2")
+{
+    app = Synod.Samples.Tickets.Second.Routes.Build(builder);
+}
+else
+{
+    app = Synod.Samples.Tickets.First.Routes.Build(builder);
+}
 app.MapHealthChecks("/health");
 if (app.Environment.IsDevelopment())
 {

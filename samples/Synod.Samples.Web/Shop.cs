@@ -7,11 +7,13 @@ internal static class Shop
 {
     public static async Task RunAsync(int number, int instances, string directory, int port)
     {
-        var builder = WebApplication.CreateBuilder();
+        // In Development, empty members create their cluster. Elsewhere they need Init at their first start.
+        var settings = new WebApplicationOptions { EnvironmentName = Environments.Development };
+        var builder = WebApplication.CreateBuilder(settings);
         builder.WebHost.UseUrls($"http://127.0.0.1:{port + number}");
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Configuration.AddSynod("shop/", Path.Combine(directory, $"shop{number}.json"));
-        builder.Services.AddSynodNode(options =>
+        builder.Services.AddSynodMember(options =>
         {
             options.Name = $"shop{number}";
             options.DataDirectory = Path.Combine(directory, $"shop{number}");
@@ -26,22 +28,31 @@ internal static class Shop
         var app = builder.Build();
 
         app.MapHealthChecks("/health");
-        app.MapGet("/", async (IKeys keys, IElections elections, CancellationToken ct) => new
+        app.MapGet("/", async (IKeys keys, IElections elections, CancellationToken ct) =>
         {
-            Instance = $"shop{number}",
-            Environment.ProcessId,
-            Greeting = app.Configuration["greeting"],
-            Leader = (await elections.GetLeaderAsync("elections/report", ct))?.Value.ToString(),
-            Report = (await keys.GetAsync("report", ct))?.Value.ToString(),
+            var leader = await elections.GetLeaderAsync("elections/report", ct);
+            var report = await keys.GetAsync("report", ct);
+            return new
+            {
+                Instance = $"shop{number}",
+                Environment.ProcessId,
+                Greeting = app.Configuration["greeting"],
+                Leader = leader?.Value.ToString(),
+                Report = report?.Value.ToString(),
+            };
         });
         app.MapPut("/greeting", async (HttpRequest request, IKeys keys, CancellationToken ct) =>
-            (await keys.PutAsync("shop/greeting", await new StreamReader(request.Body).ReadToEndAsync(ct), ct)) is Done
-                ? Results.Ok()
-                : Results.StatusCode(StatusCodes.Status503ServiceUnavailable));
+        {
+            using var body = new StreamReader(request.Body);
+            var greeting = await body.ReadToEndAsync(ct);
+            var result = await keys.PutAsync("shop/greeting", greeting, ct);
+            return result is Done ? Results.Ok() : Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
+        });
         app.MapPost("/buy", async (ILocks locks, Warehouse warehouse, CancellationToken ct) =>
         {
             await using var held = await locks.AcquireAsync("locks/stock", ct);
-            return warehouse.Take(held.FencingToken) is { } left ? Results.Ok(left) : Results.Conflict();
+            var sold = warehouse.Take(held.FencingToken);
+            return sold is null ? Results.Conflict() : Results.Ok(sold);
         });
 
         await app.StartAsync();
@@ -61,10 +72,15 @@ internal sealed class Warehouse(string path)
     {
         // The check and the write must be one step. Otherwise a caller could be suspended between them.
         using var exclusive = File.Open(path + ".lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
-        var (last, sold) = File.Exists(path) && File.ReadAllText(path).Split(' ') is [var before, var count]
-            ? (long.Parse(before, null), int.Parse(count, null))
-            : (0, 0);
-        if (token < last)
+        var lastToken = 0L;
+        var sold = 0;
+        if (File.Exists(path))
+        {
+            var words = File.ReadAllText(path).Split(' ');
+            lastToken = long.Parse(words[0], null);
+            sold = int.Parse(words[1], null);
+        }
+        if (token < lastToken)
         {
             return null;
         }

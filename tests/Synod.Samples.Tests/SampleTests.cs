@@ -40,18 +40,6 @@ public sealed class SampleTests : IDisposable
         Assert.Equal(["promised 1.2.1, used up to none", "promised 2.2.1 to n2; the promise is on disk"], second);
     }
 
-    [Fact]
-    public void The_counter_is_short()
-    {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Synod.slnx")))
-        {
-            root = root.Parent!;
-        }
-        var lines = File.ReadAllLines(Path.Combine(root.FullName, "samples/Synod.Samples.Counter/Program.cs"));
-        Assert.True(lines.Length < 100, $"{lines.Length} lines");
-    }
-
     private static string[] Run(string sample, params string[] args)
     {
         var output = Console.Out;

@@ -17,19 +17,36 @@ internal sealed class BoxOffice() : TypedStateMachine(TicketJson.Default)
 
 internal sealed record Hold(string Key, string Customer) : ICommand<BoxOffice, bool>
 {
-    public bool Apply(BoxOffice state) => state.ByCustomer.Find(Customer).Count < 6
-        && state.Seats.TryAdd(Key, new Seat(Customer, DateTimeOffset.UtcNow.AddMinutes(10)));
+    public bool Apply(BoxOffice state)
+    {
+        if (state.ByCustomer.Find(Customer).Count >= 6)
+        {
+            return false;
+        }
+        var seat = new Seat(Customer, HeldUntil: DateTimeOffset.UtcNow.AddMinutes(10));
+        return state.Seats.TryAdd(Key, seat);
+    }
 }
 // end of page
 
 internal sealed record Buy(string Key, string Customer) : ICommand<BoxOffice, Seat?>
 {
-    public Seat? Apply(BoxOffice state) =>
-        state.Seats.TryGetValue(Key, out var seat) && seat is { Code: null } && seat.Customer == Customer
-            ? state.Seats[Key] = seat with { HeldUntil = null, Code = Guid.NewGuid().ToString("N") }
-            : null;
+    public Seat? Apply(BoxOffice state)
+    {
+        var seat = state.Seats.GetValueOrDefault(Key);
+        if (seat is null || seat.Code is not null || seat.Customer != Customer)
+        {
+            return null;
+        }
+        var sold = seat with { HeldUntil = null, Code = Guid.NewGuid().ToString("N") };
+        state.Seats[Key] = sold;
+        return sold;
+    }
 }
 
-[JsonSerializable(typeof(Hold)), JsonSerializable(typeof(Buy)), JsonSerializable(typeof(Seat))]
-[JsonSerializable(typeof(string[])), JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(Hold))]
+[JsonSerializable(typeof(Buy))]
+[JsonSerializable(typeof(Seat))]
+[JsonSerializable(typeof(string[]))]
+[JsonSerializable(typeof(bool))]
 internal sealed partial class TicketJson : JsonSerializerContext;

@@ -9,7 +9,7 @@ internal static class Routes
 {
     public static WebApplication Build(WebApplicationBuilder builder)
     {
-        builder.Services.AddSynodNode().AddStateMachine<BoxOffice>("tickets");
+        builder.Services.AddSynodMember().AddStateMachine<BoxOffice>("tickets");
         builder.Services.ConfigureHttpJsonOptions(
             json => json.SerializerOptions.TypeInfoResolverChain.Add(TicketJson.Default));
         var app = builder.Build();
@@ -38,12 +38,19 @@ internal static class Routes
         app.MapGet("/codes/{code}", (string code) =>
             office.ReadLocalAsync(state => state.ByCode.Find(code).Keys.ToArray()));
         // The taken seats, and then each change. A browser connects again by itself.
-        app.MapGet("/shows/{show}/live", (string show, CancellationToken ended) => TypedResults.ServerSentEvents(
-            office.WatchAsync(state => state.Seats.WithPrefix($"{show}/"), ended)
-                .Select(changes => string.Join(", ", changes.Select(Describe)))));
+        app.MapGet("/shows/{show}/live", (string show, CancellationToken ended) =>
+        {
+            var watch = office.WatchAsync(state => state.Seats.WithPrefix($"{show}/"), ended);
+            var lines = watch.Select(changes => string.Join(", ", changes.Select(Describe)));
+            return TypedResults.ServerSentEvents(lines);
+        });
         return app;
     }
 
-    private static string Describe(RowChange<Seat> change) =>
-        $"{change.Key} {(change.New is null ? "free" : change.New.Code is null ? "held" : "sold")}";
+    private static string Describe(RowChange<Seat> change) => change.New switch
+    {
+        null => $"{change.Key} free",
+        { Code: null } => $"{change.Key} held",
+        _ => $"{change.Key} sold",
+    };
 }

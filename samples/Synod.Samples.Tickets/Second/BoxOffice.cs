@@ -13,7 +13,11 @@ internal sealed class Voucher
 {
     public decimal Balance { get; private set; }
 
-    public decimal Add(ushort amount) => Balance += amount;
+    public decimal Add(ushort amount)
+    {
+        Balance += amount;
+        return Balance;
+    }
 }
 
 internal sealed class BoxOffice() : TypedStateMachine(SecondJson.Default)
@@ -30,18 +34,32 @@ internal sealed class BoxOffice() : TypedStateMachine(SecondJson.Default)
 // The later seats of a show cost more. Commands for other shows do not conflict with that count.
 internal sealed record Hold(string Show, string Number, string Email) : ICommand<BoxOffice, bool>
 {
-    public bool Apply(BoxOffice state) => state.ByEmail.Find(Email).Count < 6 && state.Seats.TryAdd(
-        $"{Show}/{Number}",
-        new Seat(Email, DateTimeOffset.UtcNow.AddMinutes(10), Price: 25 + state.Seats.WithPrefix($"{Show}/").Count));
+    public bool Apply(BoxOffice state)
+    {
+        if (state.ByEmail.Find(Email).Count >= 6)
+        {
+            return false;
+        }
+        var price = 25 + state.Seats.WithPrefix($"{Show}/").Count;
+        var seat = new Seat(Email, HeldUntil: DateTimeOffset.UtcNow.AddMinutes(10), Price: price);
+        return state.Seats.TryAdd($"{Show}/{Number}", seat);
+    }
 }
 
 // It was Buy(Key, Customer). A repeated payment still gets its first answer, from either version.
 internal sealed record Purchase(string Key, string Email) : ICommand<BoxOffice, Seat?>
 {
-    public Seat? Apply(BoxOffice state) =>
-        state.Seats.TryGetValue(Key, out var seat) && seat is { Code: null } && seat.Email == Email
-            ? state.Seats[Key] = seat with { HeldUntil = null, Code = Guid.NewGuid().ToString("N") }
-            : null;
+    public Seat? Apply(BoxOffice state)
+    {
+        var seat = state.Seats.GetValueOrDefault(Key);
+        if (seat is null || seat.Code is not null || seat.Email != Email)
+        {
+            return null;
+        }
+        var sold = seat with { HeldUntil = null, Code = Guid.NewGuid().ToString("N") };
+        state.Seats[Key] = sold;
+        return sold;
+    }
 }
 
 internal sealed record TopUp(VoucherId Id, ushort Amount) : ICommand<BoxOffice, decimal>
@@ -53,7 +71,12 @@ internal sealed record TopUp(VoucherId Id, ushort Amount) : ICommand<BoxOffice, 
     }
 }
 
-[JsonSerializable(typeof(TopUp)), JsonSerializable(typeof(Voucher)), JsonSerializable(typeof(RangePage<Seat>))]
-[JsonSerializable(typeof(Hold)), JsonSerializable(typeof(Purchase)), JsonSerializable(typeof(Seat))]
-[JsonSerializable(typeof(string[])), JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(TopUp))]
+[JsonSerializable(typeof(Voucher))]
+[JsonSerializable(typeof(RangePage<Seat>))]
+[JsonSerializable(typeof(Hold))]
+[JsonSerializable(typeof(Purchase))]
+[JsonSerializable(typeof(Seat))]
+[JsonSerializable(typeof(string[]))]
+[JsonSerializable(typeof(bool))]
 internal sealed partial class SecondJson : JsonSerializerContext;

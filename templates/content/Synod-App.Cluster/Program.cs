@@ -48,7 +48,10 @@ try
 finally
 {
     // This loses nothing, because each confirmed change is on disk.
-    instances.Values.ToList().ForEach(Kill);
+    foreach (var instance in instances.Values)
+    {
+        Kill(instance);
+    }
 }
 return 0;
 

@@ -24,7 +24,12 @@ public sealed record PlaceOrder(string Id, string Item) : ICommand<OrderState, O
 
 public sealed record MarkShipped(string Id) : ICommand<OrderState, OrderRow>
 {
-    public OrderRow Apply(OrderState state) => state.Orders[Id] = state.Orders[Id] with { IsShipped = true };
+    public OrderRow Apply(OrderState state)
+    {
+        var shipped = state.Orders[Id] with { IsShipped = true };
+        state.Orders[Id] = shipped;
+        return shipped;
+    }
 }
 
 // List every row, command and answer here.

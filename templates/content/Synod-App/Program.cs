@@ -34,7 +34,10 @@ app.MapGet("/orders/{id}", async (string id, Replicated<OrderState> orders, Canc
 app.MapPost("/orders/{id}/ship", async (string id, ShippingService shipping, CancellationToken ct) =>
     Found(await shipping.ShipAsync(id, ct)));
 app.MapGet("/report", async (IKeys keys, CancellationToken ct) =>
-    (await keys.GetAsync(ReportJob.Key, ct))?.Value.ToString() ?? "There is no report yet.");
+{
+    var report = await keys.GetAsync(ReportJob.Key, ct);
+    return report?.Value.ToString() ?? "There is no report yet.";
+});
 app.MapHealthChecks("/health");
 if (app.Environment.IsDevelopment())
 {

@@ -65,6 +65,7 @@ public sealed class TicketSampleTests
             builder.WebHost.UseUrls("http://127.0.0.1:0");
             builder.Services.AddSynodNode(options =>
             {
+                options.Init = true;
                 (options.Name, options.DataDirectory) = (name, Path.Combine(directory.FullName, name));
                 (options.Network, options.Files, options.RequestTimeout) = (network, files, TimeSpan.FromMinutes(1));
                 (options.Members["n1"], options.Members["n2"]) = ("http://127.0.0.1:1", "http://127.0.0.1:2");

@@ -41,7 +41,8 @@ public sealed class FencingTests(RedisUnderTest server) : IClassFixture<RedisUnd
             {
                 return false; // Another owner has had the lock since.
             }
-            (_token, Text) = (token, text);
+            _token = token;
+            Text = text;
             return true;
         }
     }

@@ -58,15 +58,20 @@ public class CommitPages
                     if (acceptor.Step(new InInstance<Prepare>(instance, prepare)).Reply is { } reply)
                     {
                         reply.TryRelease(reply.Record, out var promise);
-                        proposals += recovery.Step(promise) is null ? 0 : 1;
+                        if (recovery.Step(promise) is not null)
+                        {
+                            proposals++;
+                        }
                     }
                 }
             }
             return proposals;
         }
 
-        Check.That(ProposalsOf(new NodeId(21), acceptors[0]) == 0);               // the smaller side waits
-        Check.That(ProposalsOf(new NodeId(22), acceptors[1], acceptors[2]) == 2); // the larger side ends it
+        var ofMinority = ProposalsOf(new NodeId(21), acceptors[0]);
+        var ofMajority = ProposalsOf(new NodeId(22), acceptors[1], acceptors[2]);
+        Check.That(ofMinority == 0); // the smaller side waits
+        Check.That(ofMajority == 2); // the larger side ends it
         // end of page
     }
 
@@ -75,7 +80,9 @@ public class CommitPages
     {
         // page: paxos-commit
         var cluster = Configuration.OfMajority(3);
-        NodeId alive = new(11), dead = new(12), anybody = new(21);
+        var alive = new NodeId(11);
+        var dead = new NodeId(12);
+        var anybody = new NodeId(21);
         var transaction = new Transaction(new TransactionId(alive, 1), [alive, dead]);
         var acceptors = cluster.Voters.Select(voter => new CommitAcceptor(voter, new CommitLimits())).ToArray();
         var learner = new OutcomeLearner(cluster, transaction);
@@ -84,8 +91,9 @@ public class CommitPages
         {
             foreach (var acceptor in acceptors)
             {
-                if (acceptor.Step(accept).Reply is { } reply && reply.TryRelease(reply.Record, out var accepted))
+                if (acceptor.Step(accept).Reply is { } reply)
                 {
+                    reply.TryRelease(reply.Record, out var accepted);
                     learner.Step(accepted);
                 }
             }

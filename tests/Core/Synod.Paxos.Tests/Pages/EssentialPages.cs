@@ -9,6 +9,21 @@ namespace Synod.Paxos.Tests.Pages;
 public class EssentialPages
 {
     [Fact]
+    public void An_acceptor_keeps_its_promise()
+    {
+        // page: promise
+        var acceptor = new Acceptor(new NodeId(1), durable: default);
+        var older = new Ballot(Round: 1, new NodeId(2), Incarnation: 1);
+        var newer = older.NextFor(new NodeId(3), incarnation: 1);
+
+        var promise = acceptor.Step(new Prepare(newer)); // You store its record, then send it.
+        var vote = acceptor.Step(new Accept(older, Value.FromText("late")));
+        Check.That(vote is null); // The acceptor keeps its promise.
+        // end of page
+        Assert.Equal(newer, promise?.Record.Promised);
+    }
+
+    [Fact]
     public void Basic_paxos_chooses_a_value_and_a_later_proposer_finds_it()
     {
         // page: basic-paxos
@@ -16,7 +31,7 @@ public class EssentialPages
         var acceptors = cluster.Voters.Select(voter => new Acceptor(voter, default)).ToArray();
         var learner = new Learner(cluster);
 
-        Value? Run(Proposer proposer, params Acceptor[] reachable)
+        void Run(Proposer proposer, params Acceptor[] reachable)
         {
             var begun = proposer.Prepare();
             begun.TryRelease(begun.Record, out var prepare);          // its mark is on disk
@@ -26,27 +41,33 @@ public class EssentialPages
                 if (acceptor.Step(prepare) is { } answer)
                 {
                     answer.TryRelease(answer.Record, out var promise); // the promise is on disk
-                    accept ??= proposer.Step(promise);
+                    var proposal = proposer.Step(promise);
+                    accept ??= proposal;
                 }
+            }
+            if (accept is null)
+            {
+                return; // no quorum has promised
             }
             foreach (var acceptor in reachable)
             {
-                if (accept is { } message && acceptor.Step(message) is { } answer)
+                if (acceptor.Step(accept.Value) is { } answer)
                 {
                     answer.TryRelease(answer.Record, out var accepted); // the acceptance is on disk
                     learner.Step(accepted);
                 }
             }
-            return learner.Chosen;
         }
 
         var first = new Proposer(new NodeId(11), 1, cluster, default);
         first.Propose(Value.FromText("red"));
-        Check.That(Run(first, acceptors[0], acceptors[1]) == Value.FromText("red"));
+        Run(first, acceptors[0], acceptors[1]);
+        Check.That(learner.Chosen == Value.FromText("red"));
 
         var second = new Proposer(new NodeId(12), 1, cluster, default);
         second.Propose(Value.FromText("blue"));
-        Check.That(Run(second, acceptors[1], acceptors[2]) == Value.FromText("red")); // it found red
+        Run(second, acceptors[1], acceptors[2]);
+        Check.That(acceptors[2].State.AcceptedValue == Value.FromText("red")); // it found red
         // end of page
     }
 
@@ -83,26 +104,30 @@ public class EssentialPages
         // One ballot, many slots: phase 1 happens once, and every further decree costs one round trip.
         var cluster = Configuration.OfMajority(3);
         var ballot = Ballot.None.NextFor(new NodeId(1), incarnation: 1);
-        var log = new (Acceptor[] Acceptors, Learner Learner)[3];
-        for (var slot = 0; slot < log.Length; slot++)
-        {
-            log[slot] = ([.. cluster.Voters.Select(voter => new Acceptor(voter, default))], new Learner(cluster));
-            foreach (var acceptor in log[slot].Acceptors)
-            {
-                Check.That(acceptor.Step(new Prepare(ballot)) is not null); // the log needs one promise for all slots
-            }
-        }
         string[] commands = ["x = 1", "x = 2", "y = x"];
+        var log = new Acceptor[commands.Length][];
         for (var slot = 0; slot < log.Length; slot++)
         {
-            foreach (var acceptor in log[slot].Acceptors.Take(2))
+            log[slot] = cluster.Voters.Select(voter => new Acceptor(voter, default)).ToArray();
+            foreach (var acceptor in log[slot])
             {
-                var answer = acceptor.Step(new Accept(ballot, Value.FromText(commands[slot])))!.Value;
-                answer.TryRelease(answer.Record, out var accepted);
-                log[slot].Learner.Step(accepted);
+                acceptor.Step(new Prepare(ballot)); // a real log sends one Prepare for all slots
             }
         }
-        Check.That(log.All(slot => slot.Learner.Chosen is not null)); // now apply them, in the order of the slots
+
+        // No acceptor has accepted anything, so the leader is free to propose its own commands.
+        for (var slot = 0; slot < log.Length; slot++)
+        {
+            var command = Value.FromText(commands[slot]);
+            var learner = new Learner(cluster);
+            foreach (var acceptor in log[slot].Take(2))
+            {
+                var answer = acceptor.Step(new Accept(ballot, command))!.Value;
+                answer.TryRelease(answer.Record, out var accepted);
+                learner.Step(accepted);
+            }
+            Check.That(learner.Chosen == command); // now apply it, in the order of the slots
+        }
         // end of page
     }
 }

@@ -17,15 +17,17 @@ public class MemberPages
         var high = low.NextFor(new NodeId(3), 1);
 
         var promised = member.Step(new Prepare(high));
-        Check.That(promised.Reply is { } reply && !reply.TryRelease(default, out _)); // not before the disk
-        Check.That(promised.Reply.Value.TryRelease(promised.Record!.Value, out _));   // the disk covers it
+        var reply = promised.Reply!.Value;
+        Check.That(!reply.TryRelease(default, out _));               // not before the disk
+        Check.That(reply.TryRelease(promised.Record!.Value, out _)); // the disk covers it
 
         var refused = member.Step(new Prepare(low));
-        Check.That(refused.Nack is { } nack && nack.Promised == high);                // a refusal, with the reason
+        Check.That(refused.Nack is { } nack && nack.Promised == high); // a refusal, with the reason
 
         // After a crash: the mark and the acceptor's state are one record, and the next ballot is above both.
         var restarted = new PracticalMember(new NodeId(1), 1, cluster, promised.Record.Value);
-        Check.That(restarted.Prepare()!.Value.Record.Mark.Ballot > high);
+        var begun = restarted.Prepare()!.Value;
+        Check.That(begun.Record.Mark.Ballot > high);
         // end of page
     }
 
@@ -43,8 +45,13 @@ public class MemberPages
             foreach (var member in members)
             {
                 var answer = member.Step(prepare);
-                if (answer.Reply is { } reply && reply.TryRelease(member.State, out var promise)
-                    && candidate.Step(promise).Proclamation is { } proclamation)
+                if (answer.Reply is not { } reply)
+                {
+                    continue;
+                }
+                reply.TryRelease(member.State, out var promise);
+                var result = candidate.Step(promise);
+                if (result.Proclamation is { } proclamation)
                 {
                     foreach (var other in members)
                     {

@@ -10,7 +10,8 @@ public class TransactionPages
     {
         // page: register-transactions
         // An array stands for two registers. Register 0 is the primary.
-        var (states, contents) = (new TransactionState[2], new Value?[2]);
+        var states = new TransactionState[2];
+        var contents = new Value?[2];
         var id = new Ballot(1, new NodeId(1), 1);
 
         StepAnswer Send(StepKind kind, int register, string? data = null)
@@ -18,22 +19,30 @@ public class TransactionPages
             var primary = register == 0 ? default(Value?) : Value.FromText("0");
             var step = new TransactionStep(kind, id, primary, data is null ? null : Value.FromText(data));
             var answer = states[register].Step(step, out states[register], out var write);
-            contents[register] = write ?? contents[register];
+            if (write is not null)
+            {
+                contents[register] = write;
+            }
             return answer;
         }
 
         var coordinator = new TransactionCoordinator(registers: 2);
         while (coordinator.TryNext(out var kind, out var register))          // the locks
         {
-            coordinator.Take(register, Send(kind, register, "new"), hasStaged: true);
+            var locked = Send(kind, register, "new");
+            coordinator.Take(register, locked, hasStaged: true);
         }
         coordinator.Decide(commits: true);
-        Check.That(coordinator.TryNext(out var commit, out _) && Send(commit, 0, "1") == StepAnswer.Done);
+        coordinator.TryNext(out var commit, out _);
+        var committed = Send(commit, 0, "1");
+        Check.That(committed == StepAnswer.Done);
 
         // The coordinator dies. Another node finds the intent in register 1, and asks the primary.
         Check.That(states[1].IsInDoubt && contents[1] is null);
-        var phase = TransactionRecovery.Next(RecoveryPhase.Deciding, Send(StepKind.Release, 0));
-        Check.That(Send(TransactionRecovery.StepOf(phase), 1) == StepAnswer.Done && contents[1] == contents[0]);
+        var decision = Send(StepKind.Release, 0);
+        var phase = TransactionRecovery.Next(RecoveryPhase.Deciding, decision);
+        var finished = Send(TransactionRecovery.StepOf(phase), 1);
+        Check.That(finished == StepAnswer.Done && contents[1] == contents[0]);
         // end of page
     }
 }

@@ -32,7 +32,9 @@ internal sealed record MarkSent(string Id) : ICommand<Shop, bool>
     public bool Apply(Shop state) => state.Outbox.Remove(Id);
 }
 
-[JsonSerializable(typeof(PlaceOrder)), JsonSerializable(typeof(MarkSent)), JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(PlaceOrder))]
+[JsonSerializable(typeof(MarkSent))]
+[JsonSerializable(typeof(bool))]
 internal sealed partial class OrderJson : JsonSerializerContext;
 // end of page
 
