@@ -8,8 +8,11 @@
   - href: ../samples/README.md
 - name: Learn Paxos
   items:
+  - href: learn-paxos/README.md
+  - href: learn-paxos/play-with-paxos.md
   - href: learn-paxos/basic-paxos.md
-  - href: learn-paxos/the-paxos-library-in-a-program.md
+  - href: learn-paxos/write-your-own-paxos.md
+  - href: learn-paxos/three-processes-agree.md
   - href: learn-paxos/multi-paxos.md
   - href: learn-paxos/caspaxos.md
 - name: Concepts
