@@ -5,22 +5,27 @@ internal sealed class BreadthFirstSearch(Level level, Func<IRoles> createRoles)
 {
     // An answer that counts its messages has endless states, and may still be correct.
     private const int StatesMax = 60_000;
+    private const int StepsMax = 40;
 
     private readonly Dictionary<(int Process, object Fact), int> _numbers = [];
     private readonly HashSet<string> _seen = [];
 
     public int States => _seen.Count;
 
-    public bool HasReachedLimit => States >= StatesMax;
+    public bool HasReachedLimit { get; private set; }
 
     public CounterExample? Find()
     {
         var start = new Run(level, createRoles);
         var paths = new Queue<Step[]>();
         paths.Enqueue([]);
-        while (paths.Count > 0 && !HasReachedLimit)
+        while (paths.TryDequeue(out var path))
         {
-            var path = paths.Dequeue();
+            if (States >= StatesMax || path.Length >= StepsMax)
+            {
+                HasReachedLimit = true;
+                break;
+            }
             var run = start.Replay(path);
             foreach (var step in PossibleSteps(run))
             {
