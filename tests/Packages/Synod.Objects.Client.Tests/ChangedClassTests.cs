@@ -227,6 +227,17 @@ public sealed class ChangedClassTests
             () => WriteAsync<Order<CalculatedLinks>>(static order => order.Count++));
     }
 
+    [Fact]
+    public async Task A_struct_may_choose_a_reference_by_the_clock()
+    {
+        await WriteAsync<Order<Shifts>>(static order => order.Value = new(new(new Order()), new(new Order())));
+        Shifts.IsNight = true;
+
+        await WriteAsync<Order<Shifts>>(static order => order.Value = order.Value with { Day = null });
+
+        Assert.Null((await ReadAsync<Shifts>()).Day);
+    }
+
     private Task WriteAsync<TRoot>(Action<TRoot> change)
         where TRoot : class, new() => _database.Open<TRoot>().WriteAsync(root =>
         {
@@ -255,6 +266,13 @@ public sealed class ChangedClassTests
         public static int Today { get; set; }
 
         public bool IsOverdue => Day < Today;
+    }
+
+    private readonly record struct Shifts(Ref<Order>? Day, Ref<Order>? Night)
+    {
+        public static bool IsNight { get; set; }
+
+        public Ref<Order>? Current => IsNight ? Night : Day;
     }
 
     private readonly record struct Links(Ref<Order>? First, Ref<Order>? Last);

@@ -21,9 +21,6 @@ internal sealed record Price(int Net, string? Note)
 {
     public decimal Fee { get; set => field = Math.Round(value); }
 
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public decimal Tip { get => Math.Round(field); set; }
-
     public int Gross => Net * 119 / 100;
 }
 

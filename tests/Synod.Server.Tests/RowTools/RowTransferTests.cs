@@ -95,8 +95,7 @@ public sealed class RowTransferTests : RowsTest
 
         await RefusedAsync("Fee", "import", Exported("""[{"Net":100,"Note":null,"Fee":1.2}]"""));
         await RefusedAsync("$[0].Gross", "import", Exported("""[{"Net":100,"Gross":107}]"""));
-        await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200,"Tip":1.25}]"""));
-        Assert.Contains("\"Tip\":1.25", await RowsAsync("export", "-"), StringComparison.Ordinal);
+        await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200}]"""));
 
         string Exported(string prices) => FileOf(LineOf("a", prices + ",\"format\":0", "prices"));
     }

@@ -13,12 +13,9 @@ internal static class ChangedProperties
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> s_lenient = [];
 
     /// <summary>Checks one part of a stored value, and adds the initial values of new properties to it.</summary>
-    /// <param name="place">The part.</param>
-    /// <param name="writers">The versions that can have written it.</param>
-    /// <param name="hidden">Gets the values that its getters hide.</param>
     /// <returns>Whether the part was changed.</returns>
     /// <exception cref="JsonException">The type would read another value.</exception>
-    public static bool Adapt(JsonPlace place, IWriters? writers, List<HiddenValue> hidden)
+    public static bool Adapt(JsonPlace place, IWriters? writers, List<UnknownMembers>? unknown)
     {
         if (place is { Contract.Kind: JsonTypeInfoKind.Enumerable, Node: JsonArray items, CanBeReadAlone: true })
         {
@@ -44,12 +41,9 @@ internal static class ChangedProperties
         {
             AddInitialValue(place, model, writers);
         }
-        CheckStoredValues(place, isPresent[true], writers, hidden);
+        CheckStoredValues(place, isPresent[true], writers, unknown);
         return members.Count > count;
     }
-
-    public static JsonTypeInfo LenientContractOf(PropertyModel model) =>
-        Lenient(model.Owner.Options).GetTypeInfo(model.Property.PropertyType);
 
     private static void AddInitialValue(JsonPlace place, PropertyModel model, IWriters? writers)
     {
@@ -77,9 +71,9 @@ internal static class ChangedProperties
         }
     }
 
-    /// <summary>The object must have each stored value. Otherwise the next change would destroy it.</summary>
+    /// <summary>The type must write each stored value as it was. Otherwise the next change would destroy it.</summary>
     private static void CheckStoredValues(
-        JsonPlace place, IEnumerable<PropertyModel> present, IWriters? writers, List<HiddenValue> hidden)
+        JsonPlace place, IEnumerable<PropertyModel> present, IWriters? writers, List<UnknownMembers>? unknown)
     {
         JsonNode? written = null;
         foreach (var model in present)
@@ -90,26 +84,40 @@ internal static class ChangedProperties
             {
                 throw new JsonException($"{place.Path}.{name} has a stored enum, but {ReasonOf(model.Role)}.");
             }
-            if (model.IsCalculated && writers?.Store($"{place.Path}.{name}") != true)
+            if ((!model.IsCalculated || writers?.Store($"{place.Path}.{name}") == true)
+                && !JsonNode.DeepEquals(place.Node[name], (written ??= place.Rewrite()!)[model.Property.Name])
+                && !(writers?.AreDescribed != true && IsConverted(place, model, name))
+                && !IsOnlySpelledOtherwise(place, model, place.Node[name])
+                && !IsUpdatedByGetter(place, model, name, writers))
             {
-                continue;
-            }
-            written ??= place.Rewrite()!;
-            if (JsonNode.DeepEquals(place.Node[name], written[model.Property.Name]))
-            {
-                continue;
-            }
-            if (writers?.HavePlainGetter($"{place.Path}.{name}") != true
-                && HiddenValue.In(place, model, place.Node[name]) is { } value)
-            {
-                hidden.Add(value);
-            }
-            else if (!(writers?.AreDescribed != true && IsConverted(place, model, name))
-                && !IsOnlySpelledOtherwise(place, model, place.Node[name]))
-            {
-                throw new JsonException($"{place.Path}.{name} has a stored value, but {ReasonOf(model.Role)}.");
+                RequireVarying(place, model, name, writers);
+                RefuseUnknownWithin(place.Node[name], unknown);
             }
         }
+    }
+
+    /// <summary>A <see cref="VaryingProperty"/> may replace its value, unless the shapes show an edit.</summary>
+    private static void RequireVarying(JsonPlace place, PropertyModel model, string name, IWriters? writers)
+    {
+        var path = $"{place.Path}.{name}";
+        var isEdited = model.IsCalculated || (model.HasOwnGetter && writers?.HavePlainGetter(path) == true);
+        if (isEdited || model.Role != PropertyRole.Stored
+            || !VaryingProperty.MayReplace(model.Property, model.Owner, place.Node[name]))
+        {
+            throw new JsonException($"{path} has a stored value, but {ReasonOf(model.Role)}.");
+        }
+    }
+
+    /// <summary>Objects are found by their places, so a pruned list would give these to other items.</summary>
+    private static void RefuseUnknownWithin(JsonNode? replaced, List<UnknownMembers>? unknown)
+    {
+        if (unknown?.Find(each => IsWithin(each.Place.Node)) is { } lost)
+        {
+            throw new JsonException(
+                $"{lost.Place.Path} has the unknown property {lost.Members.First().Key}, which an accessor can drop.");
+        }
+
+        bool IsWithin(JsonNode? part) => part is not null && (part == replaced || IsWithin(part.Parent));
     }
 
     /// <summary>
@@ -128,6 +136,23 @@ internal static class ChangedProperties
         }
         var isAmount = model.Role == PropertyRole.Stored && stored.GetValueKind() == JsonValueKind.Number;
         return !isAmount && !place.ReadsAlikeWith(name, null);
+    }
+
+    /// <summary>
+    /// A getter can show a status that depends on the date, such as "expired". If the writers had such a getter too,
+    /// the stored status is only its earlier result. Numbers and texts never count as a status.
+    /// </summary>
+    private static bool IsUpdatedByGetter(JsonPlace place, PropertyModel model, string name, IWriters? writers)
+    {
+        var type = Nullable.GetUnderlyingType(model.Property.PropertyType) ?? model.Property.PropertyType;
+        var isStatus = type.IsEnum || type == typeof(bool);
+        if (!isStatus || model is not { Role: PropertyRole.Stored, HasOwnGetter: true, Field: { } field }
+            || writers?.HavePlainGetter($"{place.Path}.{name}") == true)
+        {
+            return false;
+        }
+        var stored = place.Node[name].Deserialize(LenientOptionsOf(place).GetTypeInfo(model.Property.PropertyType));
+        return Equals(stored, field.GetValue(place.Read()));
     }
 
     private static void RefuseMarks(JsonPlace place, IEnumerable<PropertyModel> present)
@@ -194,10 +219,8 @@ internal static class ChangedProperties
     private static JsonNode? Rewrite(JsonNode? stored, JsonTypeInfo contract) =>
         JsonSerializer.SerializeToNode(stored.Deserialize(contract), contract);
 
-    private static JsonSerializerOptions LenientOptionsOf(JsonPlace place) => Lenient(place.Contract.Options);
-
-    private static JsonSerializerOptions Lenient(JsonSerializerOptions strict) =>
-        s_lenient.GetValue(strict, static options =>
+    private static JsonSerializerOptions LenientOptionsOf(JsonPlace place) =>
+        s_lenient.GetValue(place.Contract.Options, static options =>
         {
             JsonSerializerOptions lenient = new(options)
             {

@@ -16,7 +16,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
         var upgraded = format.Upgrade(json.Stored.Parse(row.Json)!, row.Upgrades);
         var places = JsonPlace.AllOf(upgraded, json.ContractOf(format.Type));
         List<UnknownMembers> unknown = [.. places.Select(UnknownMembers.TakeFrom).OfType<UnknownMembers>()];
-        places.ForEach(place => ChangedProperties.Adapt(place, writers, hidden: []));
+        places.ForEach(place => ChangedProperties.Adapt(place, writers, unknown));
         unknown.ForEach(static each => each.PutBack());
         return CalculatingObject.ValuesIn(key, places, Skips);
     }
@@ -125,7 +125,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
             {
                 // An existing index gets the value that the application sees, as in the release that has built it.
                 value.IsShadowed = value.Differs && IsDoubtful(key, format, value.Owner.Place, ModelOf(value))
-                    && !IndexesOn(key, value).Any(index => index.ExistsIn(before));
+                    && !(IndexesOn(key, value).Any(index => index.ExistsIn(before)) && value.Varies);
             }
             return values;
         }

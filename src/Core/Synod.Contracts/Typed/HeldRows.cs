@@ -18,7 +18,6 @@ internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, 
     private Rows _present = before;
     private ReadObjects? _read = notesAll ? new(json) : null;
     private EarlierRows? _earlier;
-    private HiddenValues? _hidden;
     private bool _hasSkipped;
 
     /// <summary>Whether the heirs of unknown properties depend on objects that were not noted.</summary>
@@ -33,23 +32,12 @@ internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, 
 
     public object? Load(RowKey key, RowFormat format, ReadValue read)
     {
-        var shown = json.Write(read.Value, format.Type);
-        _held[key] = new Held(read.Value!, format, shown) { HaveFieldsChanged = WatchFields(key, format, read, shown) };
-        NoteHidden(read);
+        _held[key] = new Held(read.Value!, format, json.Write(read.Value, format.Type));
         NoteIfShadowing(key, format, read.Unknown);
         _read ??= read.Unknown is null or [] ? null : new(json);
         _read?.Note(key, format, read.Value, read.Unknown ?? []);
         _hasSkipped |= _read is null && !JsonPlace.IsExact(format.Type);
         return read.Value;
-    }
-
-    public void NoteHidden(ReadValue read)
-    {
-        if (read.Hidden is [_, ..] values)
-        {
-            _hidden ??= new(json, schema);
-            _hidden.Note(values);
-        }
     }
 
     /// <param name="key">The key.</param>
@@ -102,17 +90,6 @@ internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, 
     {
         var changed = Changed();
         var whole = _read is { HasUnknown: true } ? WithUnknown(Parsed(changed), runOn) : null;
-        if (_hidden is not null)
-        {
-            whole ??= changed.ConvertAll(static row => row.Json);
-            for (var i = 0; i < changed.Count; i++)
-            {
-                if (changed[i] is (var key, { } held, _))
-                {
-                    whole[i] = _hidden.KeepIn(key, held.Value, held.Format.Type, whole[i]);
-                }
-            }
-        }
         if (_earlier is not null)
         {
             var rows = changed.Select((row, i) => (row.Key, row.Held?.Format, Json: whole?[i] ?? row.Json)).ToList();
@@ -127,19 +104,6 @@ internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, 
         changes.AddRange(codec.Changes);
         changes.AddRange(OwnRows);
         return changes;
-    }
-
-    /// <summary>A getter that hides the stored value can also hide an assignment.</summary>
-    private Func<bool>? WatchFields(RowKey key, RowFormat format, ReadValue read, byte[] shown)
-    {
-        if (read is not { Hidden: [_, ..] values, Value: { } value })
-        {
-            return null;
-        }
-        var own = new HiddenValues(json, schema);
-        own.Note(values);
-        var first = own.KeepIn(key, value, format.Type, shown);
-        return () => !first.SequenceEqual(own.KeepIn(key, value, format.Type, shown));
     }
 
     private void NoteIfShadowing(RowKey key, RowFormat format, List<UnknownMembers>? unknown)
@@ -159,8 +123,7 @@ internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, 
             {
                 changed.Add((key, null, []));
             }
-            else if (json.Write(held.Value, held.Format.Type) is var bytes
-                && (!bytes.SequenceEqual(held.Before) || held.HaveFieldsChanged?.Invoke() == true))
+            else if (json.Write(held.Value, held.Format.Type) is var bytes && !bytes.SequenceEqual(held.Before))
             {
                 changed.Add((key, held, json.Stored.Verified(held.Value, bytes, held.Format.Type)));
             }
@@ -186,8 +149,5 @@ internal sealed class HeldRows(Rows before, StateJson json, StateSchema schema, 
     /// <param name="Value">The object.</param>
     /// <param name="Format">The format of its table.</param>
     /// <param name="Before">Its JSON when the command got it; null if the command has set it.</param>
-    private sealed record Held(object Value, RowFormat Format, byte[]? Before)
-    {
-        public Func<bool>? HaveFieldsChanged { get; init; }
-    }
+    private sealed record Held(object Value, RowFormat Format, byte[]? Before);
 }

@@ -139,7 +139,7 @@ internal sealed class ShadowedValues
             {
                 heir.Keep(UncertainMark.Of(origins.Skip(index).Take(index == heirs.Count - 1 ? origins.Count : 1)));
             }
-            else if (origins.Exists(heir.CanTake))
+            else if (origins.Exists(origin => heir.CanTake(origin) && !origin.Varies))
             {
                 // A setter could not read a mark.
                 throw _refusal($"It is not certain which stored value belongs to {heir}, whose setter discards it.");

@@ -26,6 +26,9 @@ internal sealed class SkippedValue(CalculatingObject owner, JsonPropertyInfo pro
     /// <summary>Whether a read passes the value to a setter, which then discards it.</summary>
     public bool HasSetter => property.Set is not null;
 
+    /// <summary>Whether it can be an earlier result of the same code. See <see cref="VaryingProperty"/>.</summary>
+    public bool Varies => VaryingProperty.MayReplace(property, owner.Place.Contract, Members[Name]);
+
     private JsonObject Members => owner.Place.Node.AsObject();
 
     /// <summary>False if the setter would use the value, and so undo the change of the object.</summary>

@@ -90,7 +90,7 @@ internal sealed class StoredCommand<TState> : IWork
         var json = note is null
             ? stored
             : new AnswerFormats(schema, _json, _answerType).Upgrade(stored, note.Versions, What);
-        var (answer, enums, _, _) = _json.Stored.Read(new(json, 0), _answerType, [], What, Remedy, note);
+        var (answer, enums, _) = _json.Stored.Read(new(json, 0), _answerType, [], What, Remedy, note);
         // The checksum has the paths of the enums, so it says nothing after a rename.
         return kept.Upgrades == 0 || !isIdentical || json != stored || kept.Upgrades == ChecksumWith(enums)
             ? answer

@@ -11,9 +11,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Value">The value.</param>
 /// <param name="Enums">Its enums. The caller checks that these still have their names.</param>
 /// <param name="Unknown">What the type lacks; null if it has read everything.</param>
-/// <param name="Hidden">What its getters hide; null or empty if they show everything.</param>
-internal readonly record struct ReadValue(
-    object? Value, List<StoredEnum> Enums, List<UnknownMembers>? Unknown = null, List<HiddenValue>? Hidden = null);
+internal readonly record struct ReadValue(object? Value, List<StoredEnum> Enums, List<UnknownMembers>? Unknown = null);
 
 /// <summary>The JSON of rows and kept answers, which another version of their type may have written.</summary>
 internal sealed class StoredJson(StateJson plain, JsonSerializerContext context, JsonSerializerOptions options)
@@ -54,7 +52,6 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
         var upgraded = new UpgradedJson(Parse(row.Json), row.Upgrades, upgrades, HasEnums(type));
         var places = JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type));
         List<UnknownMembers>? unknown = null;
-        List<HiddenValue> hidden = [];
         byte[] json;
         try
         {
@@ -67,13 +64,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
                         taken.RenameProblem(writers) is { } problem ? throw new JsonException(problem) : taken);
                 }
                 NarrowedTypes.Check(place);
-                isChanged |= ChangedProperties.Adapt(place, writers, hidden);
-            }
-            // KeptMembers finds objects through the getters, so it could not write these properties back.
-            if (unknown?.Find(each => hidden.Exists(value => value.Contains(each.Place.Node))) is { } lost)
-            {
-                throw new JsonException(
-                    $"{lost.Place.Path} has the unknown property {lost.Members.First().Key}, and a getter hides it.");
+                isChanged |= ChangedProperties.Adapt(place, writers, unknown);
             }
             json = isChanged || unknown is not null ? BytesOf(upgraded.Node) : row.Json;
         }
@@ -81,8 +72,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
         {
             throw StateJson.Unreadable(type, what, remedy, e);
         }
-        return new(
-            plain.Read(json, type, what, remedy), StoredEnum.AllOf(places, upgraded.UpgradesOf), unknown, hidden);
+        return new(plain.Read(json, type, what, remedy), StoredEnum.AllOf(places, upgraded.UpgradesOf), unknown);
     }
 
     /// <summary>What the type lacks of a row that is replaced without a read. The rest need not be readable.</summary>

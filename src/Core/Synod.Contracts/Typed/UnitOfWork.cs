@@ -91,9 +91,6 @@ internal sealed class UnitOfWork
         Changing(key).Set(key, value, format, Find(key));
     }
 
-    /// <summary>Keeps what the getters hide in a value that comes from an import, and not from a row.</summary>
-    public void NoteHidden(RowKey key, ReadValue read) => Changing(key).NoteHidden(read);
-
     public bool Remove(RowKey key)
     {
         var held = Changing(key);

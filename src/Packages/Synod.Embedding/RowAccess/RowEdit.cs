@@ -51,8 +51,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
             return new(EditOutcome.Unchanged);
         }
         var (json, format) = (view.Machine.Json, FormatFor(view, stored));
-        var read = Read(view, format);
-        var value = read.Value!;
+        var value = Read(view, format);
         var present = view.Get(_key);
         var isEqual = present is { Problem: null }
             && JsonElement.DeepEquals(present.Value, RowJson.Parse(json.Stored.WriteWithNulls(value, format.Type)));
@@ -72,7 +71,6 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         {
             work.Remove(_key); // Nothing of an unreadable row is kept. The caller has seen all of it.
         }
-        work.NoteHidden(_key, read);
         work.Set(_key, value, format);
         return new(stored is null ? EditOutcome.Added : EditOutcome.Replaced);
     }
@@ -101,12 +99,12 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         _ => $"{_key} has changed since it was read, or another version of the application has shown it.",
     };
 
-    private ReadValue Read(StateView view, RowFormat format)
+    private object Read(StateView view, RowFormat format)
     {
         var json = view.Machine.Json;
         try
         {
-            return line.Format is null ? new(ReadWhole(json, format), []) : ReadExported(view, format);
+            return line.Format is null ? ReadWhole(json, format) : ReadExported(view, format);
         }
         catch (StateFormatException e) when (e.InnerException is JsonException cause
             && ValueAdvice.For(cause, Upgraded(json, format), json.ContractOf(format.Type)) is { } advice)
@@ -122,7 +120,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         GivenValue.Read(StoredJson.BytesOf(Upgraded(json, format)), format.Type, json);
 
     /// <summary>Reads the line like a stored row, which can be older than some properties of its type.</summary>
-    private ReadValue ReadExported(StateView view, RowFormat format)
+    private object ReadExported(StateView view, RowFormat format)
     {
         var codec = RowCodec.ForReading(StoredRows.WithEnumsOf(line, view.Rows), view.Machine.Json);
         var read = codec.Read(_key, new Row(Given, line.Format!.Value), format);
@@ -133,7 +131,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
                 + "remove it, or use a version of the application that has it.");
         }
         RefuseShadowedValues(view.Machine.Json, format);
-        return read;
+        return read.Value!;
     }
 
     /// <summary>A line does not say whether its writer has stored or calculated a value.</summary>

@@ -71,7 +71,8 @@ internal static class CalculatedStructs
         {
             return true;
         }
-        if (!stored.SequenceEqual(TargetsOf(property.Get!(place.Read()))))
+        if (!stored.SequenceEqual(TargetsOf(property.Get!(place.Read())))
+            && !VaryingProperty.MayReplace(property, place.Contract, place.Node[name]))
         {
             throw Refusal($"The stored {name} has other references than {place.Contract.Type} calculates.");
         }

@@ -71,21 +71,14 @@ public sealed partial class ReleasedProgramTests
     public void A_getter_must_not_replace_a_stored_amount()
     {
         Update<Offer, Offer>("""{"Price":5.5,"Status":2,"IsValid":false}""");
-        _rows.Run<Ledger<Offer>>(static s => s.Bills["a"].Status = OfferStatus.Draft);
-        Assert.Equal(6, Read<Offer>().Price);
-        Assert.Equal(new(5.5m, OfferStatus.Draft), Read<PlainOffer>());
+        Assert.Contains("$.Price", Assert.Throws<StateFormatException>(Read<Offer>).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_getter_that_masks_a_text_does_not_destroy_it()
+    public void A_getter_must_not_mask_a_stored_text()
     {
-        Masked.IsHidden = false;
-        _rows.Run<Ledger<Masked>>(static s => s.Bills["a"] = new() { Name = "Ann" });
-        Masked.IsHidden = true;
-        _rows.Run<Ledger<Masked>>(static s => s.Bills["a"] = s.Bills["a"]);
-        Assert.Equal("***", Read<Masked>().Name);
-        Masked.IsHidden = false;
-        Assert.Equal("Ann", Read<Masked>().Name);
+        _rows.Run<Ledger<Trimmed>>(static s => s.Bills["a"] = new() { Name = "Ann" });
+        Assert.Contains("$.Name", Assert.Throws<StateFormatException>(Read<Masked>).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,9 +170,12 @@ public sealed partial class ReleasedProgramTests
 
     internal sealed class Masked
     {
-        public static bool IsHidden { get; set; }
+        public string? Name { get => field is null ? null : "***"; set; }
+    }
 
-        public string? Name { get => IsHidden ? "***" : field; set; }
+    internal sealed class Trimmed
+    {
+        public string? Name { get => field?.Trim(); set; }
     }
 
     internal sealed record Countdown(int Day)
@@ -219,6 +215,7 @@ public sealed partial class ReleasedProgramTests
     [JsonSerializable(typeof(Contact))]
     [JsonSerializable(typeof(Money))]
     [JsonSerializable(typeof(Masked))]
+    [JsonSerializable(typeof(Trimmed))]
     [JsonSerializable(typeof(List<Countdown>))]
     [JsonSerializable(typeof(Offer))]
     [JsonSerializable(typeof(PlainOffer))]
