@@ -9,6 +9,8 @@ namespace Synod.Contracts.Typed;
 /// <summary>Handles the properties that a type has gained since a value was stored, or would write otherwise.</summary>
 internal static class ChangedProperties
 {
+    private const int ComparisonsMax = 3;
+
     /// <summary>They read a part without its property, which can have numbers in quotes.</summary>
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> s_lenient = [];
 
@@ -183,8 +185,9 @@ internal static class ChangedProperties
         {
             return true;
         }
-        return JsonNode.DeepEquals(
-            Rewrite(stored, contract), JsonSerializer.SerializeToNode(property.Get!(place.Read()), contract));
+        // An inner object can read a clock, which can tick between the two sides of a comparison.
+        return Enumerable.Range(0, ComparisonsMax).Any(_ => JsonNode.DeepEquals(
+            Rewrite(stored, contract), JsonSerializer.SerializeToNode(property.Get!(place.Read()), contract)));
     }
 
     private static void CheckOrder(JsonPlace place, JsonArray items, IWriters? writers)

@@ -130,6 +130,18 @@ public sealed partial class VaryingPropertyTests
         Assert.Contains("unknown property Vip", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_clock_may_tick_at_any_moment_of_a_read()
+    {
+        Countdown.ReadsUntilTick = int.MaxValue;
+        StoreAndWait(new Auction(new(9)));
+        for (var reads = 0; reads < 20; reads++)
+        {
+            Countdown.ReadsUntilTick = reads;
+            Assert.Equal(9, Read<Auction>().Countdown.End);
+        }
+    }
+
     private void StoreAndWait<T>(T value, bool isEarlierRow = false)
         where T : notnull
     {
@@ -250,6 +262,22 @@ public sealed partial class VaryingPropertyTests
         }
     }
 
+    internal sealed record Auction(Countdown Countdown);
+
+    internal sealed record Countdown(int End)
+    {
+        public static int ReadsUntilTick { get; set; }
+
+        public int Left
+        {
+            get
+            {
+                ReadsUntilTick--;
+                return End - Today - (ReadsUntilTick < 0 ? 1 : 0);
+            }
+        }
+    }
+
     internal sealed class Rounded
     {
         public decimal Status { get => Math.Round(field); set; }
@@ -268,6 +296,7 @@ public sealed partial class VaryingPropertyTests
     [JsonSerializable(typeof(MakeOffer))]
     [JsonSerializable(typeof(Catalog))]
     [JsonSerializable(typeof(Plan))]
+    [JsonSerializable(typeof(Auction))]
     [JsonSerializable(typeof(Fare))]
     [JsonSerializable(typeof(Voucher))]
     [JsonSerializable(typeof(Season))]
