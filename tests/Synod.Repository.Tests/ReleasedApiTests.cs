@@ -40,6 +40,13 @@ public sealed partial class ReleasedApiTests
             .. Find("zeo", "src/Apis/Synod.Api.Zeo", Command()),
         ]);
 
+    /// <summary>A server has none of these routes, so <c>routes.txt</c> cannot list them.</summary>
+    [Fact]
+    public void Every_route_for_the_rows_of_an_application_still_exists() => Release.AssertKept(
+        "row-routes.txt",
+        RowRoute().Matches(Repository.Read("src/Packages/Synod.Embedding/RowAccess/RowApi.cs"))
+            .Select(static route => route.Result("$1 /rows/$2")));
+
     private static string NameOf(string path) => Path.GetFileNameWithoutExtension(path);
 
     private static IEnumerable<string> NewDuties(string[] released, IEnumerable<string> facts)
@@ -58,4 +65,7 @@ public sealed partial class ReleasedApiTests
 
     [GeneratedRegex("(?:new|OneWay)\\(\\s*\"([a-zA-Z_]+)\",")]
     private static partial Regex Command();
+
+    [GeneratedRegex("\\(\"([A-Z]+)\", \"([a-z]+)\"\\) =>")]
+    private static partial Regex RowRoute();
 }

@@ -5,11 +5,15 @@ namespace Synod.Embedding.Tests;
 /// <summary>The data directories of an application with a release of the package open with their whole state.</summary>
 public sealed class StoredApplicationTests : IDisposable
 {
+    private const string Backup = "all.backup";
     private const int Commands = 100;
     private const long Total = Commands * (Commands + 1) / 2;
 
     /// <summary>So many values of a megabyte give a directory format 5.</summary>
     private const int LongValues = 20;
+
+    /// <summary>An archive has the number of its release's highest format. Only registers need format 7.</summary>
+    private const int DirectoryFormat = 6;
 
     private static readonly string s_longValue = new('x', 1_000_000);
 
@@ -22,14 +26,10 @@ public sealed class StoredApplicationTests : IDisposable
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(7)]
     public async Task Every_member_has_the_state_machine_and_the_keys_and_takes_commands(int format)
     {
-        var archive = Release.PathOf($"format-{format}-application.tar.br");
-        if (Release.IsRecording && !File.Exists(archive))
-        {
-            await RecordAsync(archive, format);
-        }
-        DirectoryArchive.Unpack(archive, _directory);
+        await UnpackAsync(format);
         await RunAsync(_directory, format, async nodes =>
         {
             foreach (var node in nodes)
@@ -45,6 +45,10 @@ public sealed class StoredApplicationTests : IDisposable
                 {
                     await StoredSeats.AssertWholeAsync(node.StateMachine<StoredSeats>("seats"));
                 }
+                if (format > 6)
+                {
+                    await StoredParcels.AssertWholeAsync(node.StateMachine<StoredParcels>("parcels"));
+                }
             }
             if (format > 4)
             {
@@ -54,9 +58,37 @@ public sealed class StoredApplicationTests : IDisposable
             {
                 await StoredSeats.AssertContinuesAsync(nodes[2].StateMachine<StoredSeats>("seats"));
             }
+            if (format > 6)
+            {
+                await StoredParcels.AssertContinuesAsync(nodes[0].StateMachine<StoredParcels>("parcels"));
+            }
             (await nodes[0].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1))).EnsureDone();
             Assert.Equal(Total + 1, await nodes[2].StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
         });
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(7)]
+    public async Task The_backup_of_the_application_is_restored_with_its_typed_state(int format)
+    {
+        await UnpackAsync(format);
+        var options = new SynodNodeOptions
+        {
+            DataDirectory = Path.Combine(_directory, "restored"),
+            RequestTimeout = TimeSpan.FromMinutes(1),
+            StartTimeout = TimeSpan.FromMinutes(2),
+        };
+        options.AddStateMachine<Counter>("counter").AddStateMachine<StoredBills>("bills")
+            .AddStateMachine<StoredSeats>("seats").AddStateMachine<StoredParcels>("parcels");
+        await using var backup = File.OpenRead(Path.Combine(_directory, Backup));
+
+        await SynodNode.RestoreAsync(backup, options);
+
+        await using var node = await SynodNode.StartAsync(options);
+        await StoredSeats.AssertWholeAsync(node.StateMachine<StoredSeats>("seats"));
+        await StoredParcels.AssertWholeAsync(node.StateMachine<StoredParcels>("parcels"));
+        await StoredParcels.AssertContinuesAsync(node.StateMachine<StoredParcels>("parcels"));
     }
 
     private static async Task RunAsync(string directory, int format, Func<SynodNode[], Task> use)
@@ -77,6 +109,10 @@ public sealed class StoredApplicationTests : IDisposable
             if (format > 5)
             {
                 options.AddStateMachine<StoredSeats>("seats");
+            }
+            if (format > 6)
+            {
+                options.AddStateMachine<StoredParcels>("parcels");
             }
             for (var i = 0; i < options.StateMachines.Count; i++)
             {
@@ -99,6 +135,16 @@ public sealed class StoredApplicationTests : IDisposable
         }
     }
 
+    private async Task UnpackAsync(int format)
+    {
+        var archive = Release.PathOf($"format-{format}-application.tar.br");
+        if (Release.IsRecording && !File.Exists(archive))
+        {
+            await RecordAsync(archive, format);
+        }
+        DirectoryArchive.Unpack(archive, _directory);
+    }
+
     private async Task RecordAsync(string archive, int format)
     {
         var directory = Path.Combine(_directory, "recorded");
@@ -111,12 +157,15 @@ public sealed class StoredApplicationTests : IDisposable
             }
             await StoredBills.WriteAsync(nodes[0].StateMachine<StoredBills>("bills"));
             await StoredSeats.WriteAsync(nodes[0].StateMachine<StoredSeats>("seats"));
+            await StoredParcels.WriteAsync(nodes[0].StateMachine<StoredParcels>("parcels"));
+            await using var backup = File.Create(Path.Combine(directory, Backup));
+            await nodes[0].BackupAsync(backup);
             for (var i = 0; i < LongValues; i++)
             {
                 (await nodes[0].Client.Keys.PutAsync($"long/{i}", s_longValue)).EnsureDone();
             }
             await Waiting.UntilAsync(() => Task.FromResult(File.ReadLines(Path.Combine(directory, "n1", "identity"))
-                .First().EndsWith($" {format}", StringComparison.Ordinal)));
+                .First().EndsWith($" {DirectoryFormat}", StringComparison.Ordinal)));
         });
         DirectoryArchive.Pack(directory, archive);
     }

@@ -36,10 +36,17 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
             await EtcdctlAsync(node, words);
         }
 
+        // The later changes of the hash patch a value of the checkpoint. Patches hardly count toward a checkpoint.
+        Assert.Equal("1", await stores.RedisAsync(node, "hset", "hash", "long", Lines(300)));
+        for (var i = 0; i < LargeChanges; i++)
+        {
+            await stores.RedisAsync(node, "del", "large");
+            Assert.Equal("1000001", await stores.RedisAsync(node, "setrange", "large", "1000000", "x"));
+        }
         foreach (var words in (string[])[
             "set text one", "hset hash a 1 b 2", "sadd set a b", "rpush list a b a", "zadd sorted 1.5 a -2 b",
             $"set expiring soon ex {Days}", $"lock lock owner {Days}000", "set deleted x",
-            $"-r {LargeChanges} setrange large 1000000 x", "del deleted", "append text two", "set removed x"])
+            "append large y", "del deleted", "append text two", "set removed x"])
         {
             Assert.DoesNotContain("ERR", await stores.RedisAsync(node, words.Split(' ')), StringComparison.Ordinal);
         }
@@ -53,7 +60,7 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         await S3Async(node, "PUT", "plain/small", "text", ("x-amz-meta-color", "red"), ("x-amz-tagging", "a=b"));
         await S3Async(node, "PUT", "plain/folder/");
         await S3Async(node, "PUT", "plain/chunks", Lines(300_000));
-        await S3Async(node, "PUT", "versioned/twice", "first");
+        await S3Async(node, "PUT", "versioned/twice", Lines(300));
         await S3Async(node, "PUT", "versioned/twice", "second");
         await S3Async(node, "DELETE", "versioned/twice");
         await CompleteAsync(node, "plain/parts", await BeginUploadAsync(node, "plain/parts"));
@@ -87,6 +94,8 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
     public async Task WriteMoreAsync(NodeUnderTest node)
     {
         Assert.Equal("OK", await stores.RedisAsync(node, "set", "late", "yes"));
+        Assert.Equal("1", await stores.RedisAsync(node, "hset", "hash", "late", "yes"));
+        await S3Async(node, "PUT", "versioned/twice", "late");
         await S3Async(node, "PUT", "plain/late", Lines(20_000));
         await AddNoteAsync(node, "late");
         if (stores.HasTree)
@@ -95,21 +104,24 @@ internal sealed class StoredContent(AllStores stores, TestCluster cluster)
         }
     }
 
-    /// <summary>Frees a key whose value an absent member still has. The directories then have format 6.</summary>
+    /// <summary>Frees a key whose value an absent member still has. The registers then have a horizon.</summary>
     public async Task RemoveRegisterByMajorityAsync(NodeUnderTest node)
     {
+        var removedBefore = await RemovedAsync();
         Assert.Equal("1", await stores.RedisAsync(node, "del", "removed"));
         var filled = 0;
         while (await stores.RedisAsync(node, "setrange", $"filler{filled++}", "1000000", "x") == "1000001")
         {
             // A majority removes keys only if it needs the space.
         }
-        await TestCluster.WaitAsync("the running members have format 6", () => Task.FromResult(
-            cluster.Nodes.Where(static each => each.IsRunning).All(static each => each.Format == 6)));
+        await TestCluster.WaitAsync("the key is removed", async () => await RemovedAsync() > removedBefore);
         while (filled > 0)
         {
             await stores.RedisAsync(node, "del", $"filler{--filled}");
         }
+
+        async Task<double> RemovedAsync() => (await Task.WhenAll(cluster.Nodes.Where(static each => each.IsRunning)
+            .Select(each => cluster.MetricAsync(each, "synod_register_removed_total")))).Sum();
     }
 
     /// <param name="node">The node that answers.</param>

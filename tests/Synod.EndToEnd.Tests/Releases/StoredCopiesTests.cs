@@ -27,10 +27,12 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
 
     public void Dispose() => _stores.Dispose();
 
-    [Fact]
-    public async Task Every_member_serves_every_object_and_the_content_regains_three_copies()
+    [Theory]
+    [InlineData(6)]
+    [InlineData(7)]
+    public async Task Every_member_serves_every_object_and_the_content_regains_three_copies(int format)
     {
-        var archive = Release.PathOf("format-6-copies.tar.br");
+        var archive = Release.PathOf($"format-{format}-copies.tar.br");
         if (Release.IsRecording && !File.Exists(archive))
         {
             await RecordAsync(archive);
@@ -107,7 +109,7 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
         using var deletion = await _stores.S3Async(cluster.Nodes[2], "DELETE", $"bucket/{Deleted}");
         deletion.EnsureSuccessStatusCode();
         await Task.WhenAll(cluster.Nodes.Append(_learners[0]).Select(static node => node.KillAsync()));
-        Assert.All(cluster.Nodes.Concat(_learners), static node => Assert.Equal(6, node.Format));
+        Assert.All(cluster.Nodes.Concat(_learners), static node => Assert.InRange(node.Format, 6, 7));
         DirectoryArchive.Pack(cluster.TemporaryDirectory, archive);
         await StopLearnersAsync();
     }

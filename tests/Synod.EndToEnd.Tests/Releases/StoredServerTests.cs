@@ -9,6 +9,7 @@ public sealed class StoredServerTests(ITestOutputHelper output)
     private const string Answers = "answers.txt";
     private const string Backup = "all.backup";
     private const string BackupAnswers = "backup-answers.txt";
+    private const string Restored = "restored";
 
     private static readonly string[] s_often = ["--snapshot-count", "100"];
 
@@ -20,6 +21,7 @@ public sealed class StoredServerTests(ITestOutputHelper output)
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(7)]
     public async Task Every_store_has_its_content_on_every_member_and_takes_changes(int format)
     {
         using var stores = new AllStores(hasTree: format > 4);
@@ -79,6 +81,7 @@ public sealed class StoredServerTests(ITestOutputHelper output)
     [Theory]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(7)]
     public async Task The_backup_of_these_servers_is_restored_with_the_same_content(int format)
     {
         using var stores = new AllStores(hasTree: true);
@@ -92,6 +95,28 @@ public sealed class StoredServerTests(ITestOutputHelper output)
                 "restore", Path.Combine(created.TemporaryDirectory, Backup), "--name", node.Name,
                 "--data-dir", node.DataDirectory, "--initial-cluster", created.InitialCluster);
         });
+        await AssertRestoredAsync(stores, cluster);
+    }
+
+    /// <summary>Such a directory still waits for its epoch.</summary>
+    [Theory]
+    [InlineData(7)]
+    public async Task A_directory_that_a_release_has_restored_but_not_started_has_the_same_content(int format)
+    {
+        using var stores = new AllStores(hasTree: true);
+        var archive = await ArchiveAsync(stores, format);
+        await using var cluster = await StartAsync(stores, s_places[..1], created =>
+        {
+            DirectoryArchive.Unpack(archive, created.TemporaryDirectory);
+            Directory.Delete(created.Nodes[0].DataDirectory, recursive: true);
+            Directory.Move(Path.Combine(created.TemporaryDirectory, Restored), created.Nodes[0].DataDirectory);
+            return Task.CompletedTask;
+        });
+        await AssertRestoredAsync(stores, cluster);
+    }
+
+    private static async Task AssertRestoredAsync(AllStores stores, TestCluster cluster)
+    {
         var content = new StoredContent(stores, cluster);
         Assert.Equal(
             await File.ReadAllTextAsync(Path.Combine(cluster.TemporaryDirectory, BackupAnswers)),
@@ -138,6 +163,9 @@ public sealed class StoredServerTests(ITestOutputHelper output)
         await File.WriteAllTextAsync(PathOf(BackupAnswers), await content.ReadAsync(first, withHistory: false));
         await RunAsync("backup", PathOf(Backup), "--endpoints", first.ClientUrl);
         await Task.WhenAll(cluster.Nodes.Take(2).Select(node => node.KillAsync()));
+        await RunAsync(
+            "restore", PathOf(Backup), "--name", first.Name, "--data-dir", PathOf(Restored),
+            "--initial-cluster", $"{first.Name}={first.PeerUrl}");
         Assert.EndsWith(
             $" {format}", File.ReadLines(Path.Combine(first.DataDirectory, "identity")).First(),
             StringComparison.Ordinal);
