@@ -8,16 +8,13 @@ namespace Synod.Contracts;
 public static class LinkLevel
 {
     /// <summary>The level of the last release. The handshake refuses a peer with a lower one.</summary>
-    public const uint Predecessor = 8;
-
-    /// <summary>The report of a member has its clock, and the facts that <c>synod check</c> needs.</summary>
-    public const uint Facts = 9;
+    public const uint Predecessor = 9;
 
     /// <summary>The level of this version of Synod.</summary>
-    public const uint Own = Facts;
+    public const uint Own = 10;
 
     /// <summary>The release that has the level <see cref="Predecessor"/>.</summary>
-    internal const string PredecessorRelease = "0.3.0";
+    internal const string PredecessorRelease = "0.4.0";
 
     // The names below stay only because they are released. Every peer has these features.
 
@@ -50,4 +47,7 @@ public static class LinkLevel
 
     /// <summary>Unused: the first level with reports of the shares of chunks.</summary>
     public const uint Placement = 8;
+
+    /// <summary>Unused: the first level with the facts for <c>synod check</c>, and that of release 0.4.0.</summary>
+    public const uint Facts = 9;
 }

@@ -54,7 +54,7 @@ public sealed record RegisterEnvironment(
     /// <summary>Whether the data directory durably has format 7, in which the journal may have patches.</summary>
     internal Func<bool> HasPatchFormat { get; init; } = static () => false;
 
-    /// <summary>Asks for that format. The core calls it for a patch, if no member runs the last release.</summary>
+    /// <summary>Asks for that format. The core calls it when a patch changes a payload.</summary>
     internal Action RequestPatchFormat { get; init; } = static () => { };
 
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>

@@ -4,7 +4,6 @@ using Synod.Api.S3.Protocol;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
 using Synod.Blobs.Tests;
-using Synod.Contracts;
 
 namespace Synod.Api.S3.Tests;
 
@@ -95,18 +94,6 @@ public sealed class VersionPagesTests
                 Assert.DoesNotContain(versions[listed], kept);
             }
         }
-    }
-
-    [Fact]
-    public async Task The_marker_is_a_plain_id_while_the_predecessor_can_get_it()
-    {
-        await PutAsync("d c b a");
-        var link = new PeerEvent(PeerEventKind.LinkUp, default, PeerLane.Bulk, default, default, null);
-        _store.Calls.Predecessors.Take(link with { FeatureLevel = LinkLevel.Predecessor });
-        Assert.Equal("c", await FirstMarkerAsync());
-        Assert.Equal("a b c d", await ListAfterAsync("deleted"));
-        _store.Calls.Predecessors.Take(link with { FeatureLevel = LinkLevel.Own });
-        Assert.NotEqual("c", await FirstMarkerAsync());
     }
 
     private async Task PutAsync(string ids, int clockStep = 1, string key = "k")

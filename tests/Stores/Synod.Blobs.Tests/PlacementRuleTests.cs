@@ -98,15 +98,13 @@ public sealed class PlacementRuleTests
         Assert.Equal(shares, new Holder(new NodeId(1), 1, one).SharesZoneWith(new Holder(new NodeId(2), 1, other)));
 
     [Fact]
-    public void A_silent_member_can_be_a_predecessor()
+    public void A_view_with_a_silent_member_or_without_members_lacks_reports()
     {
         var report = new HolderReport(ContentCopies.Three, "", new ChunkSpace(1, 9), new()) { Ledger = 1 };
 
-        Assert.False(Predecessor.IsAmong(ViewOf(report, report)));
-        Assert.True(Predecessor.IsAmong(ViewOf(null, report with { Ledger = null })));
-        Assert.Null(Predecessor.IsAmong(ViewOf(report, null)));
-        Assert.Null(Predecessor.IsAmong(ViewOf()));
-        Assert.Null(Predecessor.IsAmong(null));
+        Assert.True(ViewOf(report, report).HasAllReports);
+        Assert.False(ViewOf(report, null).HasAllReports);
+        Assert.False(ViewOf().HasAllReports);
     }
 
     /// <summary>No member could read it.</summary>

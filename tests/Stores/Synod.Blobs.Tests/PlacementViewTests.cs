@@ -28,28 +28,17 @@ public sealed class PlacementViewTests
     }
 
     [Fact]
-    public void Beside_the_predecessor_the_status_assumes_a_skipped_copy_and_counts_only_whole_shares()
+    public void A_report_has_its_fields_where_the_last_release_has_them()
     {
-        var view = Report(Settled(5), 2, static r => r with { Ledger = null, IsRegistered = false });
-        var moving = view with { Layout = view.Layout! with { Number = 2 } };
-
-        Assert.Equal(1, view.FailuresToleratedAt(default));
-        Assert.Equal(0, Silent(view, 3, default).FailuresToleratedAt(default));
-        Assert.Equal(0, moving.FailuresToleratedAt(default));
-    }
-
-    [Fact]
-    public void A_report_has_the_fields_of_the_predecessor_and_promises_it_nothing()
-    {
-        // The flags "missed" and "intact" follow the start. The fields about missed copies follow the middle.
+        // Unused bytes follow the start and the middle.
         var start = "100000000000" + $"01{Long(100)}{Long(900)}" + $"{Long(1)}{Long(0)}{Long(0)}";
         var middle = $"{Long(0)}{Long(0)}{Long(0)}00" + $"{Long(1)}0000";
         var own = Settled(3).Members[0].Report!;
 
-        var withMisses = HolderReport.Read(Convert.FromHexString($"{start}0101{middle}{Long(7)}01" + "0102000000"));
+        var released = HolderReport.Read(Convert.FromHexString($"{start}0000{middle}{Long(0)}0100{Long(1)}01"));
 
-        Assert.Equal(own with { Ledger = null, IsRegistered = false }, withMisses);
-        Assert.StartsWith($"{start}0000{middle}{Long(0)}0100", Convert.ToHexString(own.ToPacket().Span));
+        Assert.Equal(own, released);
+        Assert.Equal($"{start}0000{middle}{Long(0)}0000{Long(1)}01", Convert.ToHexString(own.ToPacket().Span));
 
         static string Long(long number) => Convert.ToHexString(BitConverter.GetBytes(number));
     }
@@ -187,7 +176,7 @@ public sealed class PlacementViewTests
         var roll = new MemberRoll(1, 7, ContentCopies.Three, [.. members.Select(static member => member.Listed)]);
         var view = new PlacementView(roll, members, null, ReplaceAfter);
         var layout = view.NextLayout()!;
-        var ledger = CopyLedger.Empty.WithPredecessor(false).Adopt(1, layout.Copies, members.Select(static m => m.Id));
+        var ledger = CopyLedger.Empty.EndUnknownSkips().Adopt(1, layout.Copies, members.Select(static m => m.Id));
         ledger = members.Aggregate(ledger, static (each, member) => each.EndCheck(member.Id, each));
         return Passed(view with { Layout = layout, Ledger = new LeasedLedger(ledger, LeaseEnd) });
     }

@@ -69,7 +69,7 @@ public sealed class StoredPlacementTests
         var ledger = begun.EndCheck(First, begun).Doubt(Holders[1].Id);
         CopyLedger[] unchanged =
         [
-            ledger.Adopt(1, copies: 1, [First]), ledger.WithPredecessor(true), ledger.BeginCheck(First),
+            ledger.Adopt(1, copies: 1, [First]), ledger.BeginCheck(First),
             ledger.EndCheck(First, begun), ledger.EndCheck(Stranger, begun), ledger.Doubt(Stranger),
             ledger.Doubt(Holders[1].Id), ledger.Withdraw(new Skip(First, First, false)), ledger.Forget([Stranger], 9),
         ];
@@ -82,7 +82,7 @@ public sealed class StoredPlacementTests
     public void A_skipped_copy_stays_missing_through_several_moves()
     {
         NodeId[] holders = [First, new(2), new(3)];
-        var begun = CopyLedger.Empty.WithPredecessor(false).Adopt(1, copies: 3, holders);
+        var begun = CopyLedger.Empty.EndUnknownSkips().Adopt(1, copies: 3, holders);
         var settled = holders.Aggregate(begun, (ledger, holder) => ledger.EndCheck(holder, begun));
 
         var moved = settled.Open(new Skip(First, holders[1], IsMajor: false)).Adopt(2, 3, holders).Adopt(3, 3, holders);

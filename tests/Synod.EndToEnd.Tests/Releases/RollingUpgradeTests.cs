@@ -17,8 +17,11 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     /// </summary>
     private const int WritesPerStep = 2;
 
-    /// <summary>The release 0.3.0. A running cluster is upgraded member by member only from the last release.</summary>
-    private const string Last = "8ba793e7";
+    /// <summary>The release 0.4.0. A running cluster is upgraded member by member only from the last release.</summary>
+    private const string Last = "132548d3";
+
+    /// <summary>Tests of several classes can ask for it at the same time.</summary>
+    private static readonly Lazy<Task<string>> s_lastServer = new(static () => BuildAsync(Last, "src/Synod.Server"));
 
     private readonly ConcurrentQueue<(string Store, NodeUnderTest Node, string Name)> _acknowledged = new();
     private readonly List<Task> _writers = [];
@@ -34,7 +37,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     public async Task Members_that_are_upgraded_with_empty_disks_and_without_flags_keep_every_store()
     {
-        var old = Path.Combine(await BuildAsync(Last, "src/Synod.Server"), "synod");
+        var old = await LastExecutableAsync();
         using var clients = new AllStores(hasTree: true);
         await using var cluster = await TestCluster.StartAsync(
             output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
@@ -56,15 +59,16 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         Assert.DoesNotContain(false, await Task.WhenAll(stores.Select(store => store.Has(last, "old"))));
     }
 
-    /// <summary>The commits are those of 0.1.0 and 0.2.0. Member 2 takes both sides of a handshake.</summary>
+    /// <summary>The commits are those of 0.1.0, 0.2.0 and 0.3.0. Member 2 takes both sides of a handshake.</summary>
     [Checklist("46")]
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("9eebabd3")]
     [InlineData("f150dd30")]
+    [InlineData("8ba793e7")]
     public async Task A_member_that_skips_a_release_gets_no_link_and_can_go_back(string commit)
     {
-        const string Way = "upgrade release by release";
+        const string Way = "upgrade release by release, with all members on 0.4.0 first";
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
         using var clients = new AllStores();
         await using var cluster = await TestCluster.StartAsync(
@@ -88,43 +92,6 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await clients.WaitUntilServingAsync([early]);
         await cluster.PutEventuallyAsync("back", "written", early);
         Assert.Equal("written", await cluster.LocalValueAsync(early, "meanwhile"));
-    }
-
-    [Fact]
-    [Trait("Category", "Long")]
-    public async Task A_third_release_stops_until_the_oldest_member_is_upgraded()
-    {
-        var oldest = Path.Combine(await BuildAsync("f150dd30", "src/Synod.Server"), "synod");
-        var last = Path.Combine(await BuildAsync(Last, "src/Synod.Server"), "synod");
-        await using var cluster = await TestCluster.StartAsync(
-            output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
-            created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = oldest)), []);
-        var (forgotten, early) = (cluster.Nodes[0], cluster.Nodes[2]);
-        await cluster.PutEventuallyAsync("before", "written", forgotten);
-        await RestartAsync(cluster.Nodes[1], last);
-        await cluster.WaitUntilReadyAsync(cluster.Nodes[1]);
-
-        await RestartAsync(early, await SynodExecutable.PathAsync());
-
-        Assert.NotEqual(0, await early.ExitAsync());
-        Assert.True(early.HasLine("three releases cannot run together", $"Upgrade {forgotten.Name}"), early.Log);
-        await cluster.PutEventuallyAsync("meanwhile", "written", forgotten);
-        await RestartAsync(forgotten, last);
-        await cluster.PutEventuallyAsync("upgraded", "written", forgotten);
-
-        // Its own journal still has the old announcement, and no link corrects that.
-        await forgotten.KillAsync();
-        early.Start();
-        await cluster.PutEventuallyAsync("after", "written", early);
-        await cluster.WaitUntilReadyAsync(early);
-        Assert.Equal("written", await cluster.LocalValueAsync(early, "meanwhile"));
-
-        static async Task RestartAsync(NodeUnderTest node, string executable)
-        {
-            Assert.Equal(0, await node.TerminateAsync());
-            node.Executable = executable;
-            node.Start();
-        }
     }
 
     /// <summary>A member of the sample adds to its counter until it is told to stop, and is ready after its first command.</summary>
@@ -167,6 +134,8 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         })!;
     }
 
+    internal static async Task<string> LastExecutableAsync() => Path.Combine(await s_lastServer.Value, "synod");
+
     private static async Task<string?> AskAsync(Process member, string? line = null)
     {
         await member.StandardInput.WriteAsync(line is null ? "" : line + "\n");
@@ -194,14 +163,14 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
     private async Task UpgradeUnderLoadAsync()
     {
-        var old = Path.Combine(await BuildAsync(Last, "src/Synod.Server"), "synod");
+        var old = await LastExecutableAsync();
         using var clients = new AllStores(hasTree: true);
         await using var cluster = await TestCluster.StartAsync(
             output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
             created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
         await clients.WaitUntilServingAsync(cluster.Nodes);
         (await clients.S3Async(cluster.Nodes[0], "PUT", "bucket")).EnsureSuccessStatusCode();
-        var stores = Store.AllOf(clients);
+        Store[] stores = [.. Store.AllOf(clients), Store.PatchesOf(clients)];
         _writers.AddRange(stores.SelectMany(_ => cluster.Nodes, WriteAsync));
         try
         {
@@ -214,6 +183,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             await cluster.WaitUntilVotingAsync(cluster.Nodes[0]);
 
             await ReplaceAllAsync(old);
+            Assert.All(cluster.Nodes, static node => Assert.Equal(7, node.Format));
         }
         finally
         {

@@ -39,6 +39,11 @@ internal sealed record Store(
         .. clients.HasTree ? [TreeOf(clients)] : Array.Empty<Store>(),
     ];
 
+    /// <summary>The names are fields of one long hash, so each write is a patch.</summary>
+    public static Store PatchesOf(AllStores clients) => new("patches",
+        async (node, name) => await clients.RedisAsync(node, "hset", "hash", name, name.PadLeft(500, '.')) == "1",
+        async (node, name) => await clients.RedisAsync(node, "hget", "hash", name) == name.PadLeft(500, '.'));
+
     private static Store TreeOf(AllStores clients) => new("tree",
         async (node, name) =>
             (await clients.KazooAsync(node, $"zk.create('/{name}')", connectSeconds: 5)).ExitCode == 0,

@@ -30,14 +30,29 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
     [Theory]
     [InlineData(6)]
     [InlineData(7)]
-    public async Task Every_member_serves_every_object_and_the_content_regains_three_copies(int format)
+    public Task Every_member_serves_every_object_and_the_content_regains_three_copies(int format) =>
+        AssertWholeAsync(format, secondExecutable: null);
+
+    /// <summary>Format 6 has no ledger, so both versions begin one before they have heard the learners.</summary>
+    [Theory]
+    [Trait("Category", "Long")]
+    [InlineData(6)]
+    [InlineData(7)]
+    public async Task The_content_regains_three_copies_beside_a_member_of_the_last_release(int format) =>
+        await AssertWholeAsync(format, await RollingUpgradeTests.LastExecutableAsync());
+
+    private async Task AssertWholeAsync(int format, string? secondExecutable)
     {
         var archive = Release.PathOf($"format-{format}-copies.tar.br");
         if (Release.IsRecording && !File.Exists(archive))
         {
             await RecordAsync(archive);
         }
-        await using var cluster = await StartVotersAsync(directory => DirectoryArchive.Unpack(archive, directory));
+        await using var cluster = await StartVotersAsync(created =>
+        {
+            DirectoryArchive.Unpack(archive, created.TemporaryDirectory);
+            created.Nodes[1].Executable = secondExecutable ?? created.Nodes[1].Executable;
+        });
         for (var number = Voters + 1; number <= Members; number++)
         {
             Start(NewLearner(cluster, number));
@@ -114,9 +129,9 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
         await StopLearnersAsync();
     }
 
-    private Task<TestCluster> StartVotersAsync(Action<string> prepare) => TestCluster.StartAsync(
+    private Task<TestCluster> StartVotersAsync(Action<TestCluster> prepare) => TestCluster.StartAsync(
         output, [.. Enumerable.Range(1, Voters).Select(PlaceOf)],
-        created => Task.Run(() => prepare(created.TemporaryDirectory)), [.. _stores.Flags, "--s3-copies", "3"]);
+        created => Task.Run(() => prepare(created)), [.. _stores.Flags, "--s3-copies", "3"]);
 
     private NodeUnderTest NewLearner(TestCluster cluster, int number)
     {

@@ -22,7 +22,6 @@ internal abstract class SteppedNode(uint number) : IPeers
     private readonly object _gate = new();
     private readonly Queue<PeerEvent> _events = new();
     private bool _isWoken;
-    private uint _level = LinkLevel.Predecessor;
 
     public NodeId Self { get; } = new(number);
 
@@ -60,15 +59,13 @@ internal abstract class SteppedNode(uint number) : IPeers
     public void Receive(NodeId from, byte[] packet) =>
         _events.Enqueue(new PeerEvent(PeerEventKind.Frame, from, LaneOf(packet), packet, IdentityOf(from), null));
 
-    /// <summary>A link begins at the level of the last release, and returns at that of this version.</summary>
     public void SetLink(NodeId peer, bool isUp)
     {
-        _level = isUp ? _level : LinkLevel.Own;
         foreach (var lane in Enum.GetValues<PeerLane>())
         {
             _events.Enqueue(new PeerEvent(
                 isUp ? PeerEventKind.LinkUp : PeerEventKind.LinkDown, peer, lane, default, IdentityOf(peer),
-                isUp ? null : "closed", Configuration.FirstIncarnation, _level));
+                isUp ? null : "closed", Configuration.FirstIncarnation, LinkLevel.Own));
         }
     }
 

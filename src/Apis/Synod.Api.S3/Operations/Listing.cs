@@ -60,7 +60,7 @@ internal sealed class Listing(S3Call call, Bucket bucket)
 
         IEnumerable<ObjectVersion> Unlisted(string name, ObjectRecord record) => name != after ? record.Versions
             : id.Length == 0 ? []
-            : VersionMarker.Parse(id).RestOf(record.Versions) ?? AfterLostMarker(record);
+            : VersionMarker.Parse(id).RestOf(record.Versions) ?? throw LostMarker();
     }
 
     public async Task SendUploadsAsync()
@@ -81,19 +81,12 @@ internal sealed class Listing(S3Call call, Bucket bucket)
             Xml.Of("NextUploadIdMarker", _next?.Id));
     }
 
-    /// <summary>A proxy can send the next request to a member of 0.3.0, which understands only a plain id.</summary>
-    private string? NextVersionMarker() => _next?.Id is { } id && call.Store.Calls.Predecessors.IsEmpty
-        ? VersionMarker.After(id, _lastRecord!.Versions).ToString()
-        : _next?.Id;
+    /// <summary>A script that keeps the newest versions would delete them if the key began again.</summary>
+    private static S3Exception LostMarker() => S3Exception.Argument(
+        "The version of the version-id-marker does not exist. List this key again from its beginning.");
 
-    /// <summary>
-    /// A script that keeps the newest versions would delete them if the key began again. Beside a member of 0.3.0 all
-    /// markers are plain ids, so a refusal would stop every script that empties a bucket.
-    /// </summary>
-    private IReadOnlyList<ObjectVersion> AfterLostMarker(ObjectRecord record) => call.Store.Calls.Predecessors.IsEmpty
-        ? throw S3Exception.Argument(
-            "The version of the version-id-marker does not exist. List this key again from its beginning.")
-        : record.Versions;
+    private string? NextVersionMarker() =>
+        _next?.Id is { } id ? VersionMarker.After(id, _lastRecord!.Versions).ToString() : null;
 
     private async Task FillAsync(
         string after, int countMax, IAsyncEnumerable<(string Name, ObjectRecord? Record)> records,

@@ -21,8 +21,7 @@ internal enum MemberTopic : byte
     /// <summary>What the autopilot must know about the sender.</summary>
     Presence = 5,
 
-    /// <summary>The sender's copies that are not sound, to or from a member of 0.3.0.</summary>
-    Copies = 8,
+    // Earlier releases have used the numbers 6 to 8.
 
     /// <summary>The sender's copies that are not sound, its clock, and the facts for <c>synod check</c>.</summary>
     Facts = 9,

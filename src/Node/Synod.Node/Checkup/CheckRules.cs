@@ -175,12 +175,7 @@ internal static class CheckRules
     private static IEnumerable<Finding> OfMissingFacts(IReadOnlyList<CheckedMember> members) =>
         from member in members
         where member is { Facts: null, IsSilent: false }
-        select member.IsOlder
-            ? new Finding(
-                "unchecked", member.Name,
-                "it runs release 0.3.0, which cannot report its flags, TLS, clock, disk and limits",
-                "Upgrade it, and check again.")
-            : new Finding(
-                "unchecked", member.Name, "it has not yet reported its flags, TLS, clock, disk and limits",
-                "Check again in a few seconds.");
+        select new Finding(
+            "unchecked", member.Name, "it has not yet reported its flags, TLS, clock, disk and limits",
+            "Check again in a few seconds.");
 }

@@ -30,9 +30,6 @@ internal sealed record CheckedMember(string Name, MemberFacts? Facts)
 
     public bool IsSilent { get; init; }
 
-    /// <summary>Whether its release sends no facts.</summary>
-    public bool IsOlder { get; init; }
-
     /// <summary>How far its wall clock is ahead of <see cref="ClusterFacts.Now"/>; null if that is unknown.</summary>
     public TimeSpan? ClockOffset { get; init; }
 }

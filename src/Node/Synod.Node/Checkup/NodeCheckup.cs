@@ -98,7 +98,6 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
                    Version = member.ProductVersion,
                    HasClientAddress = member.ClientUrls.Count > 0,
                    IsSilent = isSilent,
-                   IsOlder = reports.IsOlder(member.Id),
                    ClockOffset = isSelf ? TimeSpan.Zero : reports.ClockOffsetOf(member.Id),
                },
         ];

@@ -31,7 +31,6 @@ internal sealed record CopyReport(
     /// <summary>Stands for the reports of a member that is one of the <see cref="WaitingCopies"/>.</summary>
     public static IReadOnlyList<CopyReport> OfWaitingCopy { get; } = [new("", StoreCondition.Incomplete)];
 
-    /// <summary>Always none in the report of release 0.3.0.</summary>
     public StalledPart Stalled { get; init; }
 
     public bool IsSound => this is { Condition: StoreCondition.Ready, IsDiskFull: false, MissingChunks: 0 };

@@ -20,11 +20,10 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
     /// <summary>A report is repeated while it holds. The packet that ends it can be lost.</summary>
     private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(5);
 
-    /// <param name="Level">The level of its link.</param>
-    /// <param name="Last">Its last report.</param>
+    /// <param name="Last">Its last report; null before the first one.</param>
     /// <param name="TakenAt">When that arrived.</param>
     /// <param name="ClockOrigin">See <see cref="ClockReading.OriginAfter"/>.</param>
-    private sealed record Peer(uint Level, ReportPacket Last, Instant TakenAt = default, TimeSpan? ClockOrigin = null);
+    private sealed record Peer(ReportPacket? Last = null, Instant TakenAt = default, TimeSpan? ClockOrigin = null);
 
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly Loops _loops = new(machine, e => fault.ThreadFailed("reports", e));
@@ -34,13 +33,12 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
 
     /// <summary>The last reports of a peer that still hold.</summary>
     public IReadOnlyList<CopyReport> ReportsOf(NodeId member) =>
-        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor ? peer.Last.Copies : [];
+        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor
+            ? peer.Last?.Copies ?? []
+            : [];
 
     /// <summary>The last facts of a connected peer; null if it has sent none.</summary>
-    public MemberFacts? FactsOf(NodeId member) => _peers.GetValueOrDefault(member)?.Last.Facts;
-
-    /// <summary>Whether a connected peer runs a release that sends no facts.</summary>
-    public bool IsOlder(NodeId member) => _peers.TryGetValue(member, out var peer) && Predecessor.Has(peer.Level);
+    public MemberFacts? FactsOf(NodeId member) => _peers.GetValueOrDefault(member)?.Last?.Facts;
 
     /// <summary>How far the wall clock of a peer is ahead of this node's; null if that is not known now.</summary>
     public TimeSpan? ClockOffsetOf(NodeId member) =>
@@ -61,13 +59,9 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
             MemberFacts? own = null;
             foreach (var (id, peer) in _peers.ToArray().OrderBy(static each => each.Key))
             {
-                if (!Predecessor.Has(peer.Level) && (hasNews || areFactsDue || peer.ClockOrigin is null))
+                if (hasNews || areFactsDue || peer.ClockOrigin is null)
                 {
                     Send(id, new ReportPacket(unsound, own ??= facts(), ReadClockFor(peer)));
-                }
-                else if (hasNews)
-                {
-                    Send(id, new ReportPacket(unsound));
                 }
             }
             wasSound = unsound.Count == 0;
@@ -108,7 +102,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
     {
         var now = machine.Now;
         var wall = machine.Time.GetUtcNow() - DateTimeOffset.UnixEpoch;
-        return new ClockReading(wall, Running(now), peer.Last.Clock.SentAt, now - peer.TakenAt);
+        return new ClockReading(wall, Running(now), peer.Last?.Clock.SentAt ?? default, now - peer.TakenAt);
     }
 
     /// <returns>Whether the event is for no store.</returns>
@@ -116,7 +110,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
     {
         if (e.Kind == PeerEventKind.LinkUp)
         {
-            _peers[e.From] = new Peer(e.FeatureLevel, new ReportPacket([]));
+            _peers[e.From] = new Peer();
         }
         else if (e.Kind == PeerEventKind.LinkDown)
         {
@@ -126,7 +120,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
         {
             var now = machine.Now;
             var origin = report.Clock.OriginAfter(Running(now), peer.ClockOrigin ?? OwnClockOrigin);
-            _peers[e.From] = new Peer(peer.Level, report, now, origin ?? peer.ClockOrigin);
+            _peers[e.From] = new Peer(report, now, origin ?? peer.ClockOrigin);
             return true;
         }
         return false;

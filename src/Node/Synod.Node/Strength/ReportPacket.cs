@@ -10,10 +10,9 @@ namespace Synod.Node.Strength;
 
 /// <summary>What a member tells its peers about itself.</summary>
 /// <param name="Copies">Its copies that are not sound.</param>
-/// <param name="Facts">Null between this node and its <see cref="Predecessor"/>.</param>
-/// <param name="Clock">It has a meaning only beside facts.</param>
-internal sealed record ReportPacket(
-    IReadOnlyList<CopyReport> Copies, MemberFacts? Facts = null, ClockReading Clock = default)
+/// <param name="Facts">What <c>synod check</c> needs.</param>
+/// <param name="Clock">Its clocks when it sent the report.</param>
+internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFacts Facts, ClockReading Clock)
 {
     /// <summary>The most addresses, and the most limits, in a packet.</summary>
     private const int ListedMax = 64;
@@ -27,24 +26,20 @@ internal sealed record ReportPacket(
         var r = new ByteReader(packet);
         if (!r.TryBegin(MemberTopic.Facts))
         {
-            return Predecessor.ReadReport(packet);
+            return null;
         }
         var clock = new ClockReading(Time(ref r), Time(ref r), Time(ref r), Time(ref r));
         var facts = ReadFacts(ref r);
         List<CopyReport> copies = [];
         while (!r.IsAtEnd && copies.Count < SharedLinks.GroupsMax)
         {
-            copies.Add(ReadCopy(ref r) with { Stalled = (StalledPart)r.U8() });
+            copies.Add(ReadCopy(ref r));
         }
         return r.IsBad || !r.IsAtEnd ? null : new ReportPacket(copies, facts, clock);
     }
 
     public ReadOnlyMemory<byte> Write()
     {
-        if (Facts is null)
-        {
-            return Predecessor.WriteReport(Copies);
-        }
         var writer = new ByteWriter(512);
         writer.Begin(MemberTopic.Facts);
         Array.ForEach([Clock.Wall, Clock.SentAt, Clock.Echo, Clock.EchoHeld], time => Write(writer, time));
@@ -52,21 +47,21 @@ internal sealed record ReportPacket(
         foreach (var copy in Copies)
         {
             WriteCopy(writer, copy);
-            writer.U8((byte)copy.Stalled);
         }
         return writer.Memory;
     }
 
-    public static CopyReport ReadCopy(ref ByteReader r) =>
-        new(r.Text(), (StoreCondition)r.U8(), r.Text(), r.Flag(), r.I64());
+    private static CopyReport ReadCopy(ref ByteReader r) =>
+        new(r.Text(), (StoreCondition)r.U8(), r.Text(), r.Flag(), r.I64()) { Stalled = (StalledPart)r.U8() };
 
-    public static void WriteCopy(ByteWriter writer, CopyReport copy)
+    private static void WriteCopy(ByteWriter writer, CopyReport copy)
     {
         Write(writer, copy.Store);
         writer.U8((byte)copy.Condition);
         Write(writer, copy.Problem);
         writer.Flag(copy.IsDiskFull);
         writer.I64(copy.MissingChunks);
+        writer.U8((byte)copy.Stalled);
     }
 
     private static void Write(ByteWriter writer, MemberFacts facts)

@@ -48,8 +48,6 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>The peers with a link. It may include this node.</summary>
     public IEnumerable<NodeId> Connected => _connected.Keys;
 
-    public PredecessorLinks Predecessors { get; } = new();
-
     /// <summary>Whether a peer has had no link for at least this time.</summary>
     public bool IsAway(NodeId peer, TimeSpan time) =>
         !_connected.ContainsKey(peer) && node.Actor.Now - _lostAt.GetValueOrDefault(peer, _startedAt) >= time;
@@ -192,11 +190,9 @@ internal sealed class PeerCalls(BlobNode node)
             case PeerEventKind.LinkUp when e.Lane == PeerLane.Bulk:
                 _connected.TryAdd(e.From, []);
                 LinksOpened++;
-                Predecessors.Take(e);
                 break;
             case PeerEventKind.LinkDown when e.Lane == PeerLane.Bulk && _connected.Remove(e.From, out var calls):
                 _lostAt[e.From] = node.Actor.Now;
-                Predecessors.Take(e);
                 End(calls, calls);
                 break;
         }

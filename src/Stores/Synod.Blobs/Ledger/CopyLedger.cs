@@ -40,8 +40,11 @@ internal sealed record CopyLedger
     /// <summary>The copies of each chunk among the keepers, unless some of these are doubted or skipped.</summary>
     public int Assured { get; init; }
 
-    /// <summary>Whether a member can run a release that keeps no ledger. Its uploads then leave no skips.</summary>
-    public bool HasPredecessor { get; init; } = true;
+    /// <summary>
+    /// Whether uploads can have left out copies without a skip. Content can be older than its ledger, so this holds
+    /// until all members have answered together.
+    /// </summary>
+    public bool HasUnknownSkips { get; init; } = true;
 
     /// <summary>The members that may hold a lease on the ledger.</summary>
     public ImmutableSortedSet<NodeId> Readers { get; init; } = [];
@@ -112,9 +115,9 @@ internal sealed record CopyLedger
             Skips = [],
         });
 
-    /// <summary>The uploads of a predecessor are not known, so all holders must check again after it.</summary>
-    public CopyLedger WithPredecessor(bool exists) => exists == HasPredecessor ? this
-        : Next(WithoutChecks() with { HasPredecessor = exists, Assured = 0 });
+    /// <summary>All members record their skips from now on. Each holder checks again for the earlier ones.</summary>
+    public CopyLedger EndUnknownSkips() =>
+        HasUnknownSkips ? Next(WithoutChecks() with { HasUnknownSkips = false }) : this;
 
     /// <summary>It always writes a version, so that no earlier withdrawal can take effect afterwards.</summary>
     public CopyLedger Open(Skip skip) =>
@@ -175,7 +178,7 @@ internal sealed record CopyLedger
     /// chunks that it had yet to give away.
     /// </summary>
     private CopyLedger EndingMove() =>
-        Complete.Count == Holders.Count && !HasPredecessor && !Skips.Any(static skip => skip.IsMajor)
+        Complete.Count == Holders.Count && !HasUnknownSkips && !Skips.Any(static skip => skip.IsMajor)
             ? this with { Assured = Copies, Keepers = Holders, Doubted = [], SkippedEarlier = [] }
             : this;
 

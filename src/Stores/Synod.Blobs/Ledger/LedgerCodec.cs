@@ -28,7 +28,7 @@ internal static class LedgerCodec
             Layout = r.U64(),
             Copies = r.U8(),
             Assured = r.U8(),
-            HasPredecessor = r.Flag(),
+            HasUnknownSkips = r.Flag(),
             Readers = ReadMembers(ref r),
             Holders = ReadMembers(ref r),
             Complete = ReadMembers(ref r),
@@ -54,7 +54,7 @@ internal static class LedgerCodec
         w.U64(ledger.Layout);
         w.U8(checked((byte)ledger.Copies));
         w.U8(checked((byte)ledger.Assured));
-        w.U8(ByteOf(ledger.HasPredecessor));
+        w.U8(ByteOf(ledger.HasUnknownSkips));
         Write(w, ledger.Readers);
         Write(w, ledger.Holders);
         Write(w, ledger.Complete);

@@ -174,7 +174,7 @@ internal sealed class LedgerKeeper(BlobNode node)
                 reader => roll.Find(reader) is null && node.Placement.Reports.Of(reader) is null);
             ledger = ledger.Forget([.. gone], roll.Number);
             ledger = Leased is null ? ledger.Register(Self, roll.Number) : ledger;
-            return Adopt(ledger.WithPredecessor(Predecessor.IsAmong(node.Placement.View) ?? ledger.HasPredecessor));
+            return Adopt(node.Placement.View is { HasAllReports: true } ? ledger.EndUnknownSkips() : ledger);
         });
         if (!_hasRegistered)
         {

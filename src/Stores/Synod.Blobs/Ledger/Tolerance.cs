@@ -23,7 +23,8 @@ internal static class Tolerance
     {
         var failed = ledger.Holders.Where(holder => !ledger.Complete.Contains(holder) || !isPresent(holder))
             .Union(ledger.Skips.Where(static skip => skip.IsMajor).Select(static skip => skip.Owner));
-        return Remaining(ledger.Copies, [.. failed], ledger.Skips.Select(static skip => skip.Owner));
+        var skipped = ledger.HasUnknownSkips ? ledger.Holders : ledger.Skips.Select(static skip => skip.Owner);
+        return Remaining(ledger.Copies, [.. failed], skipped);
     }
 
     /// <summary>Counts what existed before the move, less all that can be lost. A move takes no copy away.</summary>

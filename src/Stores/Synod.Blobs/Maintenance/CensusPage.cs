@@ -45,9 +45,7 @@ internal sealed record CensusPage(
         var r = new ByteReader(bytes);
         var (cursor, wanted) = (new CensusCursor(r.U64(), r.U64(), (int)r.U32(), (int)r.U32()), r.Bytes());
         var entries = r.Bytes().Span;
-
-        // The predecessor neither writes nor reads the following fields.
-        var equalSections = r.IsAtEnd ? 0 : r.U64();
+        var equalSections = r.U64();
         var held = r.IsAtEnd ? null : ShareDigests.Read(ref r);
         List<KeyValuePair<ChunkId, ChunkUse>> chunks = [];
         for (; entries.Length > ChunkId.Bytes; entries = entries[(ChunkId.Bytes + 1)..])

@@ -39,7 +39,7 @@ internal static class RelayPacket
         w.U8((byte)count);
         if (request is ScanRequest { Shortcut: MarkedKeys })
         {
-            w.U8(1); // The predecessor ignores this flag, and lists all keys.
+            w.U8(1);
         }
         return w.Memory;
     }

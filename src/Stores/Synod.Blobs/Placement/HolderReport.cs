@@ -42,10 +42,10 @@ internal sealed record ShareProgress
 /// <param name="Progress">Its share.</param>
 internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace? Space, ShareProgress Progress)
 {
-    /// <summary>The fields that only the <see cref="Predecessor"/> reads.</summary>
+    /// <summary>Unused fields. The last release expects the others at their places.</summary>
     private const int OldFlagBytes = 2;
 
-    private const int OldMissBytes = sizeof(ulong) + 1;
+    private const int OldMissBytes = sizeof(ulong) + 2;
 
     /// <summary>The number of the newest layout that it has read; 0 for none.</summary>
     public ulong Layout { get; init; }
@@ -56,8 +56,8 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
     /// <summary>See <see cref="BlobEnvironment.MetadataFill"/>.</summary>
     public byte MetadataPercent { get; init; }
 
-    /// <summary>The newest version of the ledger that it has read; null if its release keeps no ledger.</summary>
-    public ulong? Ledger { get; init; }
+    /// <summary>The newest version of the ledger that it has read; 0 for none.</summary>
+    public ulong Ledger { get; init; }
 
     /// <summary>Whether every status has read the registration of its process, and each loss it has found.</summary>
     public bool IsRegistered { get; init; }
@@ -84,11 +84,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
             MetadataPercent = r.U8(),
         };
         r.Skip(OldMissBytes);
-        r.Skip(r.U8() * sizeof(uint));
-        if (!r.IsAtEnd)
-        {
-            report = report with { Ledger = r.U64(), IsRegistered = r.Flag() };
-        }
+        report = report with { Ledger = r.U64(), IsRegistered = r.Flag() };
         return r.IsBad || message != MemberMessage.Report || !Enum.IsDefined(wish) ? null : report;
     }
 
@@ -116,8 +112,7 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.U64(Progress.PassedUnder);
         w.I64(Progress.Lacking);
         w.I64(Progress.Lost);
-        Flag(false); // For the predecessor: the sender has missed no copy,
-        Flag(false); // but it cannot vouch for its old share.
+        w.Take(OldFlagBytes).Clear();
         w.I64(Progress.ToFetch);
         w.I64(Progress.Fetched);
         w.I64(Progress.Surplus);
@@ -125,14 +120,9 @@ internal sealed record HolderReport(ContentCopies Wish, string Zone, ChunkSpace?
         w.U64(Layout);
         Flag(IsFull);
         w.U8(MetadataPercent);
-        w.U64(0); // For the predecessor: no mark of a miss,
-        Flag(true); // but copies can always be late,
-        w.U8(0); // and no owner is named.
-        if (Ledger is { } ledger)
-        {
-            w.U64(ledger);
-            Flag(IsRegistered);
-        }
+        w.Take(OldMissBytes).Clear();
+        w.U64(Ledger);
+        Flag(IsRegistered);
         return w.Memory;
 
         void Flag(bool flag) => w.U8(flag ? (byte)1 : (byte)0);

@@ -42,7 +42,7 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
         }
         var r = new ByteReader(bytes);
         var (format, number, roll) = (r.U8(), r.U64(), (r.U64(), r.U64()));
-        r.Skip(1); // Only the predecessor reads how many copies a move lacks.
+        r.Skip(1); // Stored layouts have a byte that is no longer used.
         List<Holder> holders = [];
         for (var left = r.U8(); left > 0; left--)
         {
@@ -65,7 +65,7 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
         w.U64(Number);
         w.U64(Roll.Origin);
         w.U64(Roll.Number);
-        w.U8(checked((byte)Copies)); // For the predecessor: during the move, no copy is assured.
+        w.U8(checked((byte)Copies)); // Readers skip this byte.
         w.U8(checked((byte)Holders.Count));
         foreach (var holder in Holders)
         {

@@ -49,7 +49,7 @@ internal sealed record PlacementView(
         ? wish
         : null;
 
-    /// <summary>A silent member may want the opposite, or be a release that cannot place chunks.</summary>
+    /// <summary>A silent member may want the opposite.</summary>
     public SettingObstacle Obstacle => !Wishes.Exists(Differs) ? SettingObstacle.None
         : Wishes.Count > 1 ? SettingObstacle.Disagreement
         : Staying.Any(static member => member.Report?.Space is null) ? SettingObstacle.SilentMember
@@ -65,6 +65,8 @@ internal sealed record PlacementView(
     /// <summary>The removed members that may leave the list.</summary>
     public IReadOnlyList<NodeId> Released => !IsCurrent ? [] :
         [.. Members.Where(member => member.Listed.IsLeaving && IsNeedless(member)).Select(static member => member.Id)];
+
+    public bool HasAllReports => Members.Count > 0 && Members.All(static member => member.Report is not null);
 
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 
@@ -87,9 +89,7 @@ internal sealed record PlacementView(
         {
             return 0;
         }
-        return leased.Ledger.HasPredecessor || Predecessor.IsAmong(this) == true
-            ? Predecessor.FailuresTolerated(this)
-            : Tolerance.Of(leased.Ledger, member => ReportOf(member) is { IsRegistered: true });
+        return Tolerance.Of(leased.Ledger, member => ReportOf(member) is { IsRegistered: true });
     }
 
     /// <summary>The layout that the leader should write; null if the present one stays.</summary>
@@ -134,7 +134,7 @@ internal sealed record PlacementView(
 
     /// <summary>The ledger would take a registration after the first share for a restart.</summary>
     private bool CanTakeShare(HolderReport? report) => report is { Space: not null }
-        && (Layout is null || (report.Layout >= Layout.Number && report is { IsRegistered: true } or { Ledger: null }));
+        && (Layout is null || (report.Layout >= Layout.Number && report.IsRegistered));
 
     /// <summary>
     /// The members that run or may return soon. Silent ones make up three, because the number of holders decides how

@@ -30,9 +30,9 @@ internal sealed class ReportExchange(BlobNode node)
         {
             var before = Of(e.From);
             _reports[e.From] = (report, node.Actor.Now + HoldsFor);
-            if (report.Ledger is { } number && number != before?.Ledger)
+            if (report.Ledger != before?.Ledger)
             {
-                node.Ledger.Hear(number);
+                node.Ledger.Hear(report.Ledger);
             }
             return true;
         }

@@ -46,7 +46,7 @@ internal sealed class ChangeForwarding(
             change.FirstRound = Math.Min(change.FirstRound ?? ulong.MaxValue, state.AcceptedBallot.Round);
             // A step or a compare-and-set can contain the whole next payload. Only a lone change travels as a patch,
             // because later ones would overtake it if the peer lacked the base.
-            var patch = pending.Length == 1 && context.Peers.Upgraded.Contains(context.Configuration.PlaceOf(preferred))
+            var patch = pending.Length == 1
                 ? context.PatchOf(change.Change.Span, state.AcceptedBallot, state.AcceptedValue)
                 : null;
             Send(key, preferred, change, forgetBelow, patch);

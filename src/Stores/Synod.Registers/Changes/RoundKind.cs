@@ -41,8 +41,8 @@ internal class RoundKind(RegisterContext context, ChangeApplication application)
             context.Counters.Patches++;
             MessageWriter.AcceptPatch(
                 context.Outbox, key.Ticket, key.Accept, patch, isConditional: key.Basis is not null, key.Key.Span);
-            context.Outbox.Send(context.Peers.Upgraded, context.Ballots.Record, Lane);
-            receivers = context.Peers.Upgraded.ComplementIn(context.Peers.Connected);
+            context.Outbox.Send(context.Peers.Connected, context.Ballots.Record, Lane);
+            return;
         }
         SendAccept(key, receivers);
     }

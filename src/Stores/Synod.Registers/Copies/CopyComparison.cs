@@ -95,7 +95,7 @@ internal sealed class CopyComparison
     {
         Next = _context.Now + _context.Options.ResendAfter;
         MessageWriter.Confirm(_context.Outbox, _ticket, _search.Asked);
-        _context.Outbox.Send(receivers.Intersect(_context.Peers.Upgraded), after: 0);
+        _context.Outbox.Send(receivers.Intersect(_context.Peers.Connected), after: 0);
     }
 
     private void Compare()

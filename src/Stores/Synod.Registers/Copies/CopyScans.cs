@@ -34,7 +34,7 @@ internal sealed class CopyScans(RegisterContext context, ScanExchange scans)
     /// registers of transactions.
     /// </summary>
     private bool CanCompare => !context.IsChanging && context.Acceptor.HasRestored && context.Now >= _pausesUntil
-        && context.Peers.AreUpgraded && CopyComparison.IsQuorum(context.Configuration, context.Peers.Reachable);
+        && CopyComparison.IsQuorum(context.Configuration, context.Peers.Reachable);
 
     public void Add(ScanRequest request)
     {

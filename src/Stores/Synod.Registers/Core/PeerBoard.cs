@@ -9,7 +9,6 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     private readonly bool[] _isUp = new bool[configuration.Voters.Count];
     private readonly bool[] _isSilent = new bool[configuration.Voters.Count];
     private readonly Instant[] _heardAt = new Instant[configuration.Voters.Count];
-    private readonly List<NodeId> _predecessors = [];
     private MemberSet _preferred;
 
     /// <summary>Whether all other voters can be reached.</summary>
@@ -37,30 +36,14 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>The connected peers.</summary>
     public MemberSet Connected { get; private set; }
 
-    /// <summary>The connected peers that understand the messages of this release.</summary>
-    public MemberSet Upgraded { get; private set; }
-
-    /// <summary>Whether no connected peer runs the predecessor.</summary>
-    public bool AreUpgraded => Upgraded == Connected;
-
-    /// <summary>Whether all voters are connected, and no connected member runs the <see cref="Predecessor"/>.</summary>
-    public bool AllowNewFormat => AreAllUp && _predecessors.Count == 0;
-
     /// <summary>Takes a LinkUp or a LinkDown.</summary>
     public void SetLink(in PeerEvent link)
     {
-        var isPredecessor = Predecessor.Opens(link);
-        _predecessors.Remove(link.From);
-        if (isPredecessor)
-        {
-            _predecessors.Add(link.From);
-        }
         if (configuration.PlaceOf(link.From) is >= 0 and var place)
         {
             (_isUp[place], _isSilent[place]) = (link.Kind == PeerEventKind.LinkUp, false);
             Reachable = Updated(Reachable);
             Connected = Updated(Connected);
-            Upgraded = isPredecessor ? MemberSet.Empty.With(place).ComplementIn(Upgraded) : Updated(Upgraded);
 
             MemberSet Updated(MemberSet peers) => _isUp[place]
                 ? peers.With(place)

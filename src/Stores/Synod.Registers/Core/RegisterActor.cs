@@ -73,10 +73,6 @@ internal sealed class RegisterActor
     public void SetLink(PeerEvent link)
     {
         _context.Peers.SetLink(link);
-        if (Predecessor.Opens(link))
-        {
-            _context.Outbox.Discard(link.From); // The packets can be for its last process, which knew more messages.
-        }
         _context.Memory.SetLink(link);
         if (link.Kind == PeerEventKind.LinkUp)
         {

@@ -71,9 +71,6 @@ internal sealed record RegisterContext(
     /// <summary>Whether a node has voted before the last change of members. Otherwise it began empty.</summary>
     public bool WasVoter(NodeId node) => Previous?.IsVoter(node) ?? true;
 
-    /// <summary>Whether a node has registers to send in pages, and all connected voters understand pages.</summary>
-    public bool CanSendPages(NodeId node) => WasVoter(node) && Peers.AreUpgraded;
-
     /// <summary>Whether a deadline has passed. It does not count the time in which late bytes have arrived.</summary>
     public bool IsOver(Instant deadline, PeerLane lane = PeerLane.Data) =>
         deadline <= Now && deadline + ProgressOf(Others, lane) <= Now;

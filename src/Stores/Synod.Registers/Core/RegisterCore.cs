@@ -61,7 +61,7 @@ internal sealed class RegisterCore(
         }
         next = Instant.Min(next, Instant.Min(recordDue, storage.Turn(now)));
         next = Instant.Min(next, requests.FailBlocked(now));
-        if (storage.Records.Patches.TakeFormatRequest() && membership.Context is { Peers.AllowNewFormat: true })
+        if (storage.Records.Patches.TakeFormatRequest())
         {
             environment.RequestPatchFormat();
         }

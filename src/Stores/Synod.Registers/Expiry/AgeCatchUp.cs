@@ -54,8 +54,6 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
 
     private bool IsAsking => _batch.Count > 0 || _runsAskedAt is not null;
 
-    private bool KnowsRuns => context.Peers.Upgraded.Contains(context.Configuration.PlaceOf(peer));
-
     private TimeSpan SortTime => _runsAskedAt is null ? TimeSpan.Zero : SortTimePerKey * context.Expiries.Count;
 
     private bool CanAsk => context.Peers.IsUp(peer);
@@ -137,10 +135,6 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
             (_resendAt, _patience) = (context.Now, context.Options.ResendAfter);
             return;
         }
-        if (_runsAskedAt is not null && !KnowsRuns)
-        {
-            EndBatch(_ticket); // The peer has gone back to the predecessor.
-        }
         if (!IsAsking)
         {
             BeginQuestion();
@@ -158,12 +152,12 @@ internal sealed class AgeCatchUp(RegisterContext context, NodeId peer)
     private void BeginQuestion()
     {
         (_resendAt, _patience) = (context.Now, context.Options.ResendAfter);
-        if (_waiting is null && context.Expiries.Count > 0 && KnowsRuns)
+        if (_waiting is null && context.Expiries.Count > 0)
         {
             _runsAskedAt = context.Now;
             return;
         }
-        _waiting ??= context.Expiries.Keys();
+        _waiting ??= [];
         var bytes = 0;
         while (_batch.Count < BatchKeysMax && bytes < BatchBytesMax && _waiting.TryDequeue(out var key))
         {

@@ -220,9 +220,6 @@ internal sealed class ExpiryClock(double driftMax)
         return false;
     }
 
-    /// <summary>The keys of the registers with a time to live.</summary>
-    public Queue<byte[]> Keys() => new(Entries.Select(static entry => entry.KeyBytes));
-
     /// <summary>
     /// Continues from the count of a peer, if it is higher and belongs to the same time to live. The delay of the
     /// message is unknown, so it does not count.

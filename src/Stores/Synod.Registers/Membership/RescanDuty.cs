@@ -63,9 +63,7 @@ internal sealed class RescanDuty(RegisterContext context)
         }
     }
 
-    /// <summary>
-    /// An old voter comes first, because it can send its registers in pages. The predecessor ranks only by the weight.
-    /// </summary>
-    private (bool CanSendPages, ulong Weight) RankOf(NodeId node) =>
-        (context.CanSendPages(node), PeerBoard.WeightOf(node, Hash));
+    /// <summary>An old voter comes first, because it can send its registers in pages.</summary>
+    private (bool WasVoter, ulong Weight) RankOf(NodeId node) =>
+        (context.WasVoter(node), PeerBoard.WeightOf(node, Hash));
 }

@@ -108,7 +108,7 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     {
         _hasFailed = false;
         var mayPostpone = !isRepeated && context.NearestRoundTrip() > TimeSpan.Zero;
-        if (isRepeated || mayPostpone || !context.CanSendPages(context.Self))
+        if (isRepeated || mayPostpone || !context.WasVoter(context.Self))
         {
             BeginListing(mayPostpone);
             return;

@@ -120,21 +120,6 @@ internal sealed class PacketOutbox(IPeers peers, NodeId self, Configuration conf
         }
     }
 
-    /// <summary>Drops all unsent packets for a peer, as if they were lost with its last link.</summary>
-    public void Discard(NodeId peer)
-    {
-        foreach (var pending in _pending.Where(pending => pending.To == peer))
-        {
-            pending.Now = null;
-            pending.Later = null;
-            pending.After = 0;
-        }
-        var kept = _held.Where(held => held.To.To != peer).ToList();
-        _held.Clear();
-        kept.ForEach(_held.Enqueue);
-        _heldBytes = kept.Sum(static held => (long)held.Packet.Length);
-    }
-
     private Pending PendingOf(int place, PeerLane lane) =>
         _pending[lane == PeerLane.Bulk ? configuration.Voters.Count + place : place];
 

@@ -113,7 +113,7 @@ internal sealed class PageMove
             Registers[i].Prepare(Page.BallotOf(i));
         }
         Page.Write(MessageWriter.OfPage(_context.Outbox, MessageKind.PreparePage, Page));
-        _context.Outbox.Send(_context.Peers.Upgraded, _context.Ballots.Record, RepairRound.OwnLane);
+        _context.Outbox.Send(_context.Peers.Connected, _context.Ballots.Record, RepairRound.OwnLane);
         AwaitVotes(MessageKind.PagePromised, PageAcceptor.Prepare(_context, Page));
     }
 
@@ -122,7 +122,7 @@ internal sealed class PageMove
         Registers.ForEach(static register => register.ProposeIfPrepared());
         foreach (var (place, peer) in _context.Configuration.Voters.Index())
         {
-            if (_context.Peers.Upgraded.Contains(place))
+            if (_context.Peers.Connected.Contains(place))
             {
                 var proposals = ProposalsFor(peer);
                 var hasAges = Array.Exists(proposals, static proposal => proposal?.Age is not null);

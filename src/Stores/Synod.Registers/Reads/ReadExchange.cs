@@ -186,10 +186,11 @@ internal sealed class ReadExchange
         if (!read.LacksValue && read.Known.AcceptedValue?.Length > _context.Options.ShortValueBytesMax)
         {
             MessageWriter.QueryBallot(_context.Outbox, read.Ticket, key);
-            _context.Outbox.Send(receivers.Intersect(_context.Peers.Upgraded), after: 0);
-            receivers = _context.Peers.Upgraded.ComplementIn(receivers);
         }
-        MessageWriter.Query(_context.Outbox, read.Ticket, read.Known.AcceptedBallot, key);
+        else
+        {
+            MessageWriter.Query(_context.Outbox, read.Ticket, read.Known.AcceptedBallot, key);
+        }
         _context.Outbox.Send(receivers, after: 0);
     }
 

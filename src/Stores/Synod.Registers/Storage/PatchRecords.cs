@@ -18,7 +18,7 @@ internal sealed class PatchRecords
 
     /// <summary>
     /// Takes the values before and after a patch. Only another payload calls for the format. Repairs, the maintenance
-    /// of S3 and some reads write an equal one, and they must not end the way back to the last release.
+    /// of S3 and some reads write an equal one, and a directory keeps its format until a client needs a newer one.
     /// </summary>
     public void Observe(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after) =>
         _wantsFormat |= !AreAllowed() && !ContentHead.PayloadOf(before).SequenceEqual(ContentHead.PayloadOf(after));

@@ -27,8 +27,7 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
     private readonly CancellationTokenSource _givesUp = new();
 
     private OwnershipQueue Queue => new(
-        new StoreAccess(_node, Caller.Anonymous), new LeaseRenewals(_node, TimeProvider.System), new GrantedClaims(),
-        TimeProvider.System);
+        new StoreAccess(_node, Caller.Anonymous), new LeaseRenewals(_node, TimeProvider.System), TimeProvider.System);
 
     public async Task InitializeAsync()
     {
@@ -170,6 +169,16 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(GrpcCode.Aborted, (await entering).Code);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+    }
+
+    [Fact]
+    public async Task A_holder_that_asks_another_member_again_changes_nothing()
+    {
+        var held = await AcquireAsync(Mine);
+
+        await AcquireAsync(Mine);
+
+        Assert.Equal(held.Revision, (await Queue.OwnerAsync(Name, default)).Revision);
     }
 
     [Fact]

@@ -67,11 +67,9 @@ public sealed class CheckRulesTests
     public void An_alarm_is_listed() =>
         AssertOnly(ClusterWith(Sound) with { Alarms = ["NOSPACE"] }, "alarm", "", "NOSPACE");
 
-    [Theory]
-    [InlineData(true, "release 0.3.0")]
-    [InlineData(false, "not yet reported")]
-    public void A_member_without_facts_does_not_pass_for_sound(bool isOlder, string words) =>
-        AssertOnly(ClusterWith(Sound with { Facts = null, IsOlder = isOlder }), "unchecked", "n3", words);
+    [Fact]
+    public void A_member_without_facts_does_not_pass_for_sound() =>
+        AssertOnly(ClusterWith(Sound with { Facts = null }), "unchecked", "n3", "not yet reported");
 
     [Fact]
     public void A_silent_member_is_listed_once_whether_it_weakens_a_store_or_not()

@@ -26,11 +26,6 @@ public sealed class ReportPacketTests
         new ClockReading(TimeSpan.FromDays(20_000), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(6), default));
 
     [Fact]
-    public void A_report_without_facts_has_the_bytes_of_the_release() => Assert.Equal(
-        "0208" + "010000006B" + "04" + "0100000070" + "00" + "0000000000000000",
-        Convert.ToHexString(new ReportPacket([Copy]).Write().Span));
-
-    [Fact]
     public void A_report_with_facts_arrives_as_it_was_sent() =>
         Assert.Equivalent(Whole, ReportPacket.Read(Whole.Write()), strict: true);
 

@@ -53,12 +53,15 @@ public sealed class StrengthRulesTests
     public void Any_problem_reaches_the_peers_as_one_line_and_a_cut_packet_is_refused()
     {
         var sent = new CopyReport("s3", StoreCondition.Absent, "a\nb" + new string('ä', 999), true, 5);
-        var packet = new ReportPacket([sent]).Write();
+        var packet = new ReportPacket([sent], new(), default).Write();
+        var copyAt = new ReportPacket([], new(), default).Write().Length;
 
         var read = Assert.Single(ReportPacket.Read(packet)!.Copies);
 
         Assert.Equal(new CopyReport("s3", StoreCondition.Absent, "a b" + new string('ä', 253), true, 5), read);
-        Assert.All(Enumerable.Range(3, packet.Length - 3), length => Assert.Null(ReportPacket.Read(packet[..length])));
+        Assert.All(
+            Enumerable.Range(0, packet.Length).Except([copyAt]),
+            length => Assert.Null(ReportPacket.Read(packet[..length])));
     }
 
     private static List<Hosting.Weakness> Of(MemberRole role, CopyReport[]? reports, int votersWanted = 0) =>

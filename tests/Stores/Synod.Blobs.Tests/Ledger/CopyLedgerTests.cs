@@ -69,13 +69,25 @@ public sealed class CopyLedgerTests
     }
 
     [Fact]
-    public void A_check_from_before_a_move_or_beside_a_predecessor_does_not_count()
+    public void A_check_from_before_a_move_or_beside_unknown_skips_does_not_count()
     {
         var begun = Settled(3);
         Assert.Empty(Moved(begun, holders: 4).EndCheck(First, begun).Complete);
 
-        var mixed = Checked(begun.WithPredecessor(true));
-        Assert.Equal(0, Tolerated(mixed.WithPredecessor(false).EndCheck(First, mixed)));
+        var early = Checked(Moved(CopyLedger.Empty, holders: 3));
+        Assert.Equal(0, Tolerated(early.EndUnknownSkips().EndCheck(First, early)));
+    }
+
+    [Fact]
+    public void Unknown_skips_cost_one_copy_until_they_end_once()
+    {
+        var early = Checked(Moved(CopyLedger.Empty, holders: 5));
+        var ended = Checked(early.EndUnknownSkips());
+
+        Assert.Equal(1, Tolerated(early));
+        Assert.Equal(0, Tolerated(early, silent: Third));
+        Assert.Equal(2, Tolerated(ended));
+        Assert.Same(ended, ended.EndUnknownSkips());
     }
 
     [Fact]
@@ -104,7 +116,7 @@ public sealed class CopyLedgerTests
     private static int Tolerated(CopyLedger ledger, NodeId silent = default) =>
         Tolerance.Of(ledger, member => member != silent);
 
-    private static CopyLedger Settled(int holders) => Checked(Moved(CopyLedger.Empty.WithPredecessor(false), holders));
+    private static CopyLedger Settled(int holders) => Checked(Moved(CopyLedger.Empty.EndUnknownSkips(), holders));
 
     private static CopyLedger Moved(CopyLedger ledger, int holders) => ledger.Adopt(
         ledger.Layout + 1, Math.Min(3, holders), Enumerable.Range(1, holders).Select(static n => new NodeId((uint)n)));

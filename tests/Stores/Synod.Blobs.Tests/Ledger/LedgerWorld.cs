@@ -83,7 +83,7 @@ internal sealed record LedgerWorld(LedgerBug Bug, CopyLedger Ledger, int FaultsL
     public static LedgerWorld Settled(LedgerBug bug, int faults)
     {
         var ledger = Members.Aggregate(CopyLedger.Empty, static (each, member) => each.Register(member, roll: 1))
-            .WithPredecessor(false)
+            .EndUnknownSkips()
             .Adopt(layout: 1, Copies, Members);
         return new(bug, Members.Aggregate(ledger, static (each, member) => each.EndCheck(member, each)), faults);
     }

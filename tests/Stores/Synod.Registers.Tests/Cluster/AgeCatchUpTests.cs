@@ -181,16 +181,6 @@ public sealed class AgeCatchUpTests
         }
     }
 
-    [Fact]
-    public void The_predecessor_is_asked_for_each_key()
-    {
-        _cluster.Network.Predecessor = new NodeId(1);
-        Write();
-        _cluster.Network.Passes = static (_, _, packet) => KindOf(packet) != MessageKind.Ages;
-        Restart(3);
-        AssertOnlyCountSuffices(3);
-    }
-
     /// <summary>The register is older than each disk.</summary>
     [Fact]
     public void An_age_from_a_peer_survives_a_stop_of_all_nodes()

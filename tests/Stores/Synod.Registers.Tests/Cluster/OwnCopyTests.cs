@@ -166,19 +166,6 @@ public sealed class OwnCopyTests
     }
 
     [Fact]
-    public void A_count_walks_beside_the_predecessor()
-    {
-        _cluster.Network.Predecessor = new NodeId(3);
-        _cluster.Network.Rejoin(new NodeId(3));
-        _cluster.Network.Passes = static (_, _, packet) =>
-        {
-            Assert.NotEqual(MessageKind.Confirm, Costs.FirstKindOf(packet));
-            return true;
-        };
-        Assert.Equal(Keys, Count(1));
-    }
-
-    [Fact]
     public void A_count_walks_if_its_comparison_gets_no_answer()
     {
         _cluster.Network.Passes = static (_, _, packet) => Costs.FirstKindOf(packet) != MessageKind.Confirmed;

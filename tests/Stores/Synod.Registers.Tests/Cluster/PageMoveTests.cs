@@ -97,22 +97,6 @@ public sealed class PageMoveTests
         Assert.Equal(5, cluster[1].Membership.Rewritten);
     }
 
-    [Fact]
-    public void The_predecessor_gets_neither_pages_nor_a_question_for_all_ages()
-    {
-        var cluster = new TestCluster(spares: 1).Filled(5, "ttl 100000 a");
-        cluster.Network.Predecessor = new NodeId(4);
-        cluster.Network.Passes = static (from, to, packet) =>
-        {
-            Assert.False(
-                to.Number == 4 && Costs.FirstKindOf(packet) is MessageKind.PreparePage or MessageKind.AgesQuery);
-            return true;
-        };
-        cluster.ChangeMembers(1, 2, 3, 4);
-        cluster.CompleteChange();
-        Assert.Equal(5, cluster[4].Count);
-    }
-
     private static void AssertMoves(string key, int behind)
     {
         var cluster = new TestCluster(spares: 1).Filled(5);

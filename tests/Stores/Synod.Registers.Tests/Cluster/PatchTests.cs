@@ -120,24 +120,6 @@ public sealed class PatchTests
         Assert.Equal(0, _cluster[3].Counters.ReadsWrittenBack);
     }
 
-    [Fact]
-    public void The_last_release_gets_whole_values_and_holds_the_data_format_back_also_while_it_is_down()
-    {
-        _cluster.Network.Predecessor = Third;
-        _cluster.Network.Rejoin(Third);
-        Add(1, "a");
-        Add(1, "b");
-        Assert.Equal([Third, Third], _moved);
-        _cluster.Kill(3);
-        Add(1, "c");
-        Assert.DoesNotContain(_cluster.PatchFormats, static node => node < 3);
-
-        _cluster.Network.Predecessor = NodeId.None;
-        _cluster.Restart(3);
-        Add(1, "d");
-        Assert.Equal([1, 2], _cluster.PatchFormats.Take(2));
-    }
-
     private void MissChange()
     {
         _cluster.Network.Isolate(Third);

@@ -14,9 +14,6 @@ internal sealed class TestNetwork
     /// <summary>Packets that were delayed, with the number of steps that they still wait.</summary>
     private readonly List<(int Steps, NodeId To, PeerEvent Event)> _delayed = [];
 
-    /// <summary>The node whose next links announce the last release.</summary>
-    public NodeId Predecessor { get; set; }
-
     /// <summary>The steps that a packet waits.</summary>
     public Func<int> Delay { get; set; } = static () => 0;
 
@@ -98,9 +95,7 @@ internal sealed class TestNetwork
         new PeerEvent(PeerEventKind.Frame, from, PeerLane.Data, packet.ToArray(), DataIdentity.None, null));
 
     private void Tell(PeerEventKind kind, NodeId node, NodeId peer) =>
-        _inboxes[node].Enqueue(new PeerEvent(
-            kind, peer, PeerLane.Data, default, DataIdentity.None, null,
-            FeatureLevel: peer == Predecessor ? LinkLevel.Predecessor : LinkLevel.Own));
+        _inboxes[node].Enqueue(new PeerEvent(kind, peer, PeerLane.Data, default, DataIdentity.None, null));
 
     private sealed class Links(TestNetwork network, NodeId self) : IPeers
     {

@@ -11,7 +11,7 @@ internal static class SkippedRounds
     /// <summary>Registers use several rounds for a change, and 65,536 for a restart.</summary>
     private const long PerRevision = 100;
 
-    /// <summary>A new member of the release 0.3.0 refuses rounds above 2^48 as implausible.</summary>
+    /// <summary>The most that a bump skips. A higher compacted revision is an epoch.</summary>
     private const long RoundsMax = 1L << 44;
 
     public const long RevisionsMax = RoundsMax / PerRevision;
