@@ -42,6 +42,7 @@ list_sources() {
   find src tools eng/build/*.targets eng/build/Version.props Directory.* global.json -type f \
     ! -path '*/bin/*' ! -path '*/obj/*' ! -name packages.lock.json -exec cksum {} + | LC_ALL=C sort
   echo "SkipBrowserExplorer=${SkipBrowserExplorer:-} native=$native"
+  git tag --points-at HEAD 2>/dev/null || true # A tag changes the version. An archive of the sources has none.
 }
 
 is_current() {

@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  NuGetAudit: "true"
+
 jobs:
   soak:
     runs-on: ubuntu-24.04

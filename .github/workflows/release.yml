@@ -2,13 +2,26 @@ name: Release
 
 on:
   push:
-    tags: ["v*"]
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
   workflow_dispatch:
 
 permissions:
   contents: read
 
+env:
+  NuGetAudit: "true"
+
 jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: ./test.sh
+
   downloads:
     runs-on: ubuntu-24.04
     # The native executable needs the C library of the system that links it, or a later one. So that system is an old one.
@@ -29,7 +42,6 @@ jobs:
         with:
           global-json-file: global.json
       - run: eng/release/release.py
-      # A maintainer publishes these files.
       - uses: actions/upload-artifact@v4
         with:
           name: downloads
@@ -52,3 +64,46 @@ jobs:
           path: artifacts/release
       - name: Install the archive and the Debian package, and run the first steps
         run: sudo env "PATH=$PATH" TESTED_RELEASE=artifacts/release eng/platforms/check.sh downloads
+
+  publish:
+    if: github.ref_type == 'tag'
+    needs: [test, installation]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    concurrency: publish
+    permissions:
+      contents: write
+    env:
+      REGISTRY: ${{ secrets.REGISTRY }}
+    steps:
+      - name: Check the secrets, and log in
+        run: |
+          for name in NUGET_API_KEY REGISTRY REGISTRY_USER REGISTRY_PASSWORD; do
+            if [ -z "${!name}" ]; then
+              echo "::error::Nothing was published. Set the secret $name, as CONTRIBUTING.md says, and run this job again."
+              exit 1
+            fi
+          done
+          docker login "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+          helm registry login "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
+        env:
+          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/download-artifact@v4
+        with:
+          name: downloads
+          path: artifacts/release
+      # The image comes first, because its build can fail, and a package cannot be withdrawn.
+      - run: eng/release/upload.sh "$GITHUB_REF_NAME" image "$REGISTRY"
+      - run: eng/release/upload.sh "$GITHUB_REF_NAME" chart "$REGISTRY"
+      - run: eng/release/upload.sh "$GITHUB_REF_NAME" packages
+        env:
+          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+      - run: eng/release/upload.sh "$GITHUB_REF_NAME" archives
+        env:
+          GH_TOKEN: ${{ github.token }}

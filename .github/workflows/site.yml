@@ -9,6 +9,9 @@ on:
 permissions:
   contents: read
 
+env:
+  NuGetAudit: "true"
+
 jobs:
   build:
     runs-on: ubuntu-24.04

@@ -13,7 +13,8 @@ internal static class ScriptCopy
         {
             var script = $$"""
                 exec 2>&1; cd {{directory}}; mkdir .ci bin eng src tools
-                cp -R '{{Repository.Root}}'/eng/{build,test,publish.sh} eng; cp '{{Repository.Root}}/test.sh' .
+                cp -R '{{Repository.Root}}'/eng/{build,release,test,publish.sh} eng
+                cp '{{Repository.Root}}/test.sh' .
                 mkdir eng/lint; cp '{{Repository.Root}}'/eng/lint/lint* eng/lint
                 cp '{{Repository.Root}}/.ci/run' .ci
                 touch Directory.Build.props Directory.Packages.props global.json bin/gcc bin/objcopy

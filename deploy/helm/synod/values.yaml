@@ -1,4 +1,4 @@
-# Your build of deploy/Containerfile, with its tag. Required.
+# A build of deploy/Containerfile, with its tag. Only a published chart has a default.
 image: ""
 imagePullSecrets: []
 

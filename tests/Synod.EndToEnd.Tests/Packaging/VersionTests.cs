@@ -13,12 +13,7 @@ public sealed class VersionTests : IDisposable
     [Fact]
     public async Task The_version_counts_commits_and_changes_with_every_source()
     {
-        const string Targets = "eng/build/Version.targets";
-        await WriteAsync(Targets, await File.ReadAllTextAsync(Path.Combine(SynodExecutable.Root, Targets)));
-        await WriteAsync("src/A/A.proj", """<Project><Import Project="../../eng/build/Version.targets" /></Project>""");
-        await WriteAsync("src/B/Code.cs", "first");
-        await GitAsync("init");
-        _release = await CommitAsync();
+        await CreateRepositoryAsync();
         var released = await VersionsAsync();
         Assert.Matches(@"^3\.4\.0\.\d+$", released.Package);
         Assert.Equal("3.4.0", released.Program);
@@ -38,11 +33,43 @@ public sealed class VersionTests : IDisposable
         Assert.Equal((edited.Package, edited.Package), await VersionsAsync());
     }
 
-    private async Task<(string Package, string Program)> VersionsAsync()
+    [Fact]
+    public async Task Only_the_unchanged_commit_of_a_tag_has_its_exact_version()
+    {
+        await CreateRepositoryAsync();
+        await GitAsync("tag", "v9.9.9-trial");
+        await GitAsync("tag", "preview-v9.9.9");
+        Assert.Equal("3.4.0", (await VersionsAsync()).Program);
+
+        await GitAsync("tag", "v3.5.0");
+        Assert.Equal(("3.5.0", "3.5.0"), await VersionsAsync());
+
+        await WriteAsync("src/B/New.cs", "added");
+        Assert.Matches(@"^3\.4\.0\.\d+$", (await VersionsAsync()).Package);
+
+        await CommitAsync();
+        Assert.Matches(@"^3\.4\.1\.\d+$", (await VersionsAsync()).Package);
+
+        // The build of the image has no history.
+        Directory.Delete(Path.Combine(_feed.Directory, ".git"), recursive: true);
+        Assert.Equal(("3.5.0", "3.5.0"), await VersionsAsync(",TaggedVersion=3.5.0"));
+    }
+
+    private async Task CreateRepositoryAsync()
+    {
+        const string Targets = "eng/build/Version.targets";
+        await WriteAsync(Targets, await File.ReadAllTextAsync(Path.Combine(SynodExecutable.Root, Targets)));
+        await WriteAsync("src/A/A.proj", """<Project><Import Project="../../eng/build/Version.targets" /></Project>""");
+        await WriteAsync("src/B/Code.cs", "first");
+        await GitAsync("init");
+        _release = await CommitAsync();
+    }
+
+    private async Task<(string Package, string Program)> VersionsAsync(string furtherProperties = "")
     {
         var properties = JsonNode.Parse(await _feed.DotnetAsync(
             "msbuild", "src/A/A.proj", "-t:SetPackageVersion,SetProgramVersion",
-            $"-p:Version=3.4.0,ReleaseCommit={_release},ShowsItsVersion=true",
+            $"-p:Version=3.4.0,ReleaseCommit={_release},ShowsItsVersion=true{furtherProperties}",
             "-getProperty:PackageVersion,InformationalVersion"))!["Properties"]!;
         return ((string)properties["PackageVersion"]!, (string)properties["InformationalVersion"]!);
     }
