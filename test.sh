@@ -14,11 +14,12 @@ cd "$(dirname "${BASH_SOURCE[0]}")" || exit
 
 usage() {
   cat <<'TEXT'
-usage: ./test.sh                   Unit tests, the explorer, the simulator and real processes. It needs only the SDK.
+usage: ./test.sh                   The tests of "dotnet test": units, the explorer, the simulator and real processes.
+                                   It needs only the SDK.
        ./test.sh --quick           The tests of what you changed and of its direct users, and a minute of simulation.
        ./test.sh PROJECT [FILTER]  One test project, or its tests whose names contain FILTER.
        ./test.sh --system          Format, lint, the native executable, packages, the browser, clients of other
-                                   languages, the slowest unit tests, and the tests that need root. It installs what
+                                   languages, the slower unit tests, and the tests that need root. It installs what
                                    they need, with sudo.
        ./test.sh --long [PART...]  Slow tests, in parts. "--long --list" names them. Without a part, all run.
        ./test.sh --soak MINUTES [WORLD...]

@@ -129,7 +129,7 @@ long_libraries() {
   local projects
   read -rd '' -a projects < <(projects_with Long | without "$end_to_end" "$simulation" Synod.Explorer.Tests)
   build_projects "${projects[@]}" && need_executable || return
-  run_lanes 2 Category=Long "${projects[@]}"
+  run_projects libraries 2 Category=Long "${projects[@]}"
 }
 
 long_processes() {

@@ -83,7 +83,7 @@ test_the_system() {
   executable=$!
   read -rd '' -a projects < <(sort -u <(projects_with System) <(projects_with Slow) |
     without "$end_to_end" "$console")
-  run_lanes 2 '(Category=System|Category=Slow)&Category!=Long' "${projects[@]+"${projects[@]}"}"
+  run_projects slow 2 '(Category=System|Category=Slow)&Category!=Long' "${projects[@]+"${projects[@]}"}"
   wait "$executable" || return
   use_published_executable
   # The package tests use the projects' build directories, so they must not run beside eng/publish.sh.

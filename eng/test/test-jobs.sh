@@ -21,11 +21,27 @@ end_children() {
   done 2>/dev/null
 }
 
-# The number after a word in the closing line of `dotnet test`, e.g. "Failed:     0, Passed:    64".
-# The simulator closes with "64 passed, 0 failed" instead.
+# The number after a word in the closing lines of `dotnet test`, e.g. "Failed:     0, Passed:    64".
+# The simulator closes with "64 passed, 0 failed" instead. Projects that end together can share a line.
 count_of() {
   sed -E 's/^([0-9]+) passed, ([0-9]+) failed$/Passed! Failed: \2, Passed: \1/' "$2" |
-    sed -nE "s/^(Passed|Failed|Skipped)! .*$1: *([0-9]+).*/\2/p" | awk '{ n += $1 } END { print n + 0 }'
+    grep -oE "(Passed|Failed|Skipped)! [^!]*$1: +[0-9]+" | awk '{ n += $NF } END { print n + 0 }'
+}
+
+# Runs `dotnet test` for several projects, and shows the result of each one on descriptor 3 as soon as it ends.
+with_progress() {
+  local line result='Failed: +([0-9]+), Passed: +([0-9]+),.* Duration: (.*) - (.*)\.dll'
+  "$@" 2>&1 3>&- | while IFS= read -r line; do
+    echo "$line"
+    if [[ $line =~ $result ]]; then
+      report "  ${BASH_REMATCH[4]}" "${BASH_REMATCH[2]} passed, ${BASH_REMATCH[1]} failed" "${BASH_REMATCH[3]}" >&3
+    fi
+  done
+}
+
+# Arguments: a name, its outcome, its duration.
+report() {
+  printf '%2d:%02d  %-34s %22s (%s)\n' $((SECONDS / 60)) $((SECONDS % 60)) "$@"
 }
 
 # Runs a command, prints one line about it, and returns whether it succeeded.
@@ -45,8 +61,7 @@ run_job() {
   echo "$ok $bad $(count_of Skipped "$log")" >"$results/$name.counts"
   outcome="$ok passed, $bad failed"
   [ "$kind" != stage ] || [ "$bad" -ne 0 ] || outcome="done"
-  printf '%2d:%02d  %-32s %22s (%d s; processor %d s)\n' \
-    $((SECONDS / 60)) $((SECONDS % 60)) "$name" "$outcome" "$seconds" $((user + system))
+  report "$name" "$outcome" "$seconds s; processor $((user + system)) s"
   [ "$bad" -eq 0 ]
 }
 
@@ -74,7 +89,8 @@ unfinished_tests() {
 # The log of a test project from its first failure on, or the end of another log.
 show_failure() {
   if grep -q '^Test run for ' "$1"; then
-    sed -nE '/\[FAIL\]|^  Failed |^The active test run|did not end within|^No test matches/,$p' "$1" | head -n 200
+    sed -nE '/\[FAIL\]|^  Failed |^The active test run|did not end within|: error /,$p' "$1" | head -n 200 | grep '' ||
+      tail -n 5 "$1"
   else
     awk '!seen[$0]++' "$1" | tail -n 40
   fi

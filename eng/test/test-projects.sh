@@ -1,9 +1,9 @@
-# Sourced by test.sh: builds and runs test projects, and chooses the tests that need only the SDK.
+# Sourced by test.sh: builds and runs test projects. Directory.Build.props chooses the tests of a run without a filter.
 # shellcheck shell=bash disable=SC2154 # The other files of test.sh have the variables.
 
-project_seconds_max=2700
+job_seconds_max=2700
 # A project hangs if none of its tests begins or ends for this time. The longest tests take about a minute on two cores.
-# On a very slow machine, raise TEST_HANG_SECONDS. The tests of --long have only the limit of a project.
+# On a very slow machine, raise TEST_HANG_SECONDS. The tests of --long have only the limit of a job.
 hang_seconds_max=${TEST_HANG_SECONDS:-300}
 # Projects at a low priority get more time, because they can wait long for a processor.
 low_priority_hang_factor=5
@@ -11,14 +11,7 @@ low_priority_hang_factor=5
 # These two projects start the executable. They belong to --system, except for the folder Basics of the first one.
 end_to_end=Synod.EndToEnd.Tests
 console=Synod.Api.Console.Tests
-basics='FullyQualifiedName~.Basics.'
-
-# CONTRIBUTING.md explains the categories.
-without_category='Category!=Slow&Category!=Long&Category!=System&Category!=Root'
-
-# These projects only compute and have no clock. They get the processor time that the others leave unused.
 simulation=Synod.Simulation.Tests
-computing_projects=("$simulation" Synod.Explorer.Tests Synod.Paxos.Tests)
 
 # Arguments: folders. A project lies directly in one of them, or in a group such as tests/Core.
 project_files() {
@@ -32,14 +25,6 @@ all_projects() {
 # Argument: the name of a test project. An older checkout can have left a folder of that name with build results.
 folder_of() {
   dirname "$(project_files tests | grep -F "/$1.csproj")"
-}
-
-# The projects with tests that need only the SDK. The others have one category for their whole assembly.
-sdk_projects() {
-  local project
-  for project in $(all_projects); do
-    grep -qsF 'AssemblyTrait("Category"' "$(folder_of "$project")/AssemblyInfo.cs" || echo "$project"
-  done
 }
 
 # Argument: the category.
@@ -64,38 +49,50 @@ find_test_project() {
   return 1
 }
 
+# Writes a filter of the solution, and prints its path. Arguments: its name, the test projects.
+solution_of() {
+  local file=$results/$1.slnf paths name
+  paths=$(for name in "${@:2}"; do echo "\"$(folder_of "$name")/$name.csproj\""; done | paste -sd, -)
+  echo "{ \"solution\": { \"path\": \"../../../Synod.slnx\", \"projects\": [$paths] } }" >"$file"
+  echo "$file"
+}
+
 # Builds test projects as quickly as possible. --system runs the analyzers, and tests the explorer in a browser.
 build_projects() {
-  local filter=$results/projects.slnf paths name
-  paths=$(for name in "$@"; do echo "\"$(folder_of "$name")/$name.csproj\""; done | paste -sd, -)
-  echo "{ \"solution\": { \"path\": \"../../../Synod.slnx\", \"projects\": [$paths] } }" >"$filter"
   echo "Building (Release) ..."
-  run_job stage build dotnet_tool build "$filter" -c Release -v q \
+  run_job stage build dotnet_tool build "$(solution_of build "$@")" -c Release -v q \
     "-p:RunAnalyzers=${RunAnalyzers:-false}" -p:SkipBrowserExplorer=true
 }
 
 # The command that starts a test project. It gets variables and then the program, as env does.
 launcher=(env)
 
+# As in dotnet_tool: a short run does not repay the second compilation of its methods.
+short_run=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400)
+# A spinning thread takes the processor from the other tests, and the protection of compiled code slows the compiler.
+shared_processors=(DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_EnableWriteXorExecute=0)
+
+# Arguments: the command.
+within_time_limit() {
+  local code limit=()
+  ! command -v timeout >/dev/null || limit=(timeout --kill-after=20 "$job_seconds_max")
+  "${limit[@]+"${limit[@]}"}" "$@"
+  code=$?
+  [ "$code" -ne 124 ] || echo "The tests did not end within $job_seconds_max s"
+  return "$code"
+}
+
 # Arguments: the name of the job, the niceness, the project, a test filter.
 run_tests() {
-  local name=$1 niceness=$2 project=$3 filter=$4 code limit=() settings=()
+  local name=$1 niceness=$2 project=$3 filter=$4 settings=("${short_run[@]}")
   local hang_seconds=$((hang_seconds_max * (niceness > 0 ? low_priority_hang_factor : 1)))
-  # As in dotnet_tool: a short run does not repay the second compilation of its methods.
-  [ "$niceness" -eq 19 ] || settings+=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400)
-  # A spinning thread takes the processor from the other tests, and the protection of compiled code slows the compiler.
   # The executable keeps the settings that it has for users.
-  [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] ||
-    settings+=(DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_EnableWriteXorExecute=0)
-  ! command -v timeout >/dev/null || limit=(timeout --kill-after=20 "$project_seconds_max")
+  [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] || settings+=("${shared_processors[@]}")
   # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
-  nice -n "$niceness" "${limit[@]+"${limit[@]}"}" "${launcher[@]}" "${settings[@]+"${settings[@]}"}" \
+  within_time_limit nice -n "$niceness" "${launcher[@]}" "${settings[@]}" \
     "$(command -v dotnet)" test "$(folder_of "$project")/bin/Release/net10.0/$project.dll" --nologo \
     --filter "$filter" "--Blame:CollectHangDump;TestTimeout=${hang_seconds}s;HangDumpType=None" \
     --logger "trx;LogFileName=$name.trx" --results-directory "$results" -- RunConfiguration.TreatNoTestsAsError=true
-  code=$?
-  [ "$code" -ne 124 ] || echo "$name did not end within $project_seconds_max s"
-  return "$code"
 }
 
 # Arguments: the name in the report, the niceness, the project, a test filter.
@@ -103,59 +100,26 @@ run_test_project() {
   run_job tests "$1" run_tests "$@"
 }
 
-# Runs projects one after the other, except those that another lane has taken.
-# Arguments: the niceness, a test filter, the projects.
-run_lane() {
-  local niceness=$1 filter=$2 name
-  for name in "${@:3}"; do
-    if mkdir "$results/$name.taken" 2>/dev/null; then
-      run_test_project "$name" "$niceness" "$name" "$filter"
-    fi
-  done
-}
-
 # Runs projects side by side, because each one waits for a part of its time.
-# Arguments: the number of lanes, a test filter, the projects.
-run_lanes() {
-  local lanes=()
-  while [ ${#lanes[@]} -lt "$1" ]; do
-    run_lane 0 "${@:2}" &
-    lanes+=($!)
-  done
-  wait "${lanes[@]}"
+# Arguments: the name of the job, the number of projects at once, a test filter or "", the projects.
+run_projects() {
+  run_job tests "$1" with_progress within_time_limit "${launcher[@]}" "${short_run[@]}" "${shared_processors[@]}" \
+    "$(command -v dotnet)" test "$(solution_of "$1" "${@:4}")" -c Release --no-build --nologo -tl:off "-m:$2" \
+    -nodeReuse:false ${3:+--filter "$3"} --blame-hang-timeout "${hang_seconds_max}s" --blame-hang-dump-type none \
+    --logger trx --results-directory "$results" 3>&1
 }
 
-# Real processes of the build for the runtime, with clients from NuGet.
-run_basics() {
-  local -x TESTED_SYNOD=${TESTED_SYNOD:-$PWD/src/Synod.Server/bin/Release/net10.0/$(sdk_platform)/synod}
-  run_test_project "$end_to_end" 0 "$end_to_end" "$basics&$without_category"
-}
-
-# Runs the tests that need only the SDK. Tests with real clocks have the normal priority, and the others run beside them.
-# Arguments: the projects.
+# Runs the tests of a plain "dotnet test". Arguments: the projects.
 run_with_the_sdk() {
-  local name timed lane_count=2
-  # Without the simulator's tests, two lanes would leave the processors idle.
-  [[ " $* " = *" $simulation "* ]] || lane_count=4
   # The tests find no other program. So one that needs it fails on every machine, and not only on a new one.
   mkdir "$results/path"
   ln -s "$(command -v dotnet)" "$results/path/dotnet"
-  local launcher=(env "PATH=$PWD/$results/path" "DOTNET_ROOT=${DOTNET_ROOT:-$(runtime_root)}")
-  for name in "${computing_projects[@]}"; do
-    if [[ " $* " = *" $name "* ]]; then
-      run_test_project "$name" 19 "$name" "$without_category" &
-    fi
-  done
-  read -rd '' -a timed < <(printf '%s\n' "$@" | without "${computing_projects[@]}" "$end_to_end")
-  run_lanes "$lane_count" "$without_category" "${timed[@]+"${timed[@]}"}"
-  if [[ " $* " = *" $end_to_end "* ]]; then
-    run_basics &
-  fi
-  wait
+  local launcher=(env "PATH=$PWD/$results/path")
+  run_projects tests 4 "" "$@"
 }
 
 test_with_the_sdk() {
   local projects
-  read -rd '' -a projects < <(sdk_projects)
+  read -rd '' -a projects < <(all_projects)
   build_projects "${projects[@]}" && run_with_the_sdk "${projects[@]}"
 }

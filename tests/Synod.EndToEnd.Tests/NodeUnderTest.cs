@@ -145,7 +145,7 @@ internal sealed class NodeUnderTest : IAsyncDisposable
     /// <summary>kill -9, and waits until it is gone.</summary>
     public async Task KillAsync()
     {
-        Signal(Signals.Kill);
+        _process!.Kill();
         await ExitAsync();
         Append($"--- {Name} killed");
     }
@@ -199,7 +199,7 @@ internal sealed class NodeUnderTest : IAsyncDisposable
         }
         if (!_process.HasExited)
         {
-            Signal(Signals.Kill);
+            _process.Kill();
             await ExitAsync();
         }
         Replace(null);

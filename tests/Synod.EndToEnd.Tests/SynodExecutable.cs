@@ -1,29 +1,26 @@
+using System.Runtime.InteropServices;
+
 namespace Synod.EndToEnd.Tests;
 
-/// <summary>The executable as users have it: published once, by <c>eng/publish.sh</c>.</summary>
+/// <summary>The executable that the tests start.</summary>
 internal static class SynodExecutable
 {
-    private static readonly Lazy<Task<string>> Published = new(PublishAsync);
-
     /// <summary>The repository's directory.</summary>
     public static string Root { get; } = FindRoot();
 
-    /// <summary>Where it is. <c>TESTED_SYNOD</c> names another build, which saves the publishing.</summary>
+    /// <summary>The build in <c>TESTED_SYNOD</c>, such as the native one, or that of the tests' own build.</summary>
     public static Task<string> PathAsync() =>
-        Environment.GetEnvironmentVariable("TESTED_SYNOD") is { } path ? Task.FromResult(path) : Published.Value;
+        Task.FromResult(Environment.GetEnvironmentVariable("TESTED_SYNOD") ?? UseBuildForTheRuntime());
 
-    private static async Task<string> PublishAsync()
+    private static string UseBuildForTheRuntime()
     {
-        // A first build on two cores takes longer than a command's usual deadline.
-        using var process = System.Diagnostics.Process.Start(
-            new System.Diagnostics.ProcessStartInfo(Path.Combine(Root, "eng/publish.sh"))
-            {
-                RedirectStandardOutput = true,
-            })!;
-        var lines = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.Equal(0, process.ExitCode);
-        return lines.Split('\n', StringSplitOptions.RemoveEmptyEntries)[^1];
+        // Without this variable, the executable does not find a runtime in the user's home directory.
+        Environment.SetEnvironmentVariable(
+            "DOTNET_ROOT", Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory()));
+        var framework = new DirectoryInfo(AppContext.BaseDirectory);
+        return Path.Combine(
+            Root, "src", "Synod.Server", "bin", framework.Parent!.Name, framework.Name,
+            RuntimeInformation.RuntimeIdentifier, OperatingSystem.IsWindows() ? "synod.exe" : "synod");
     }
 
     private static string FindRoot()

@@ -44,9 +44,7 @@ public sealed partial class PageTests
     [Fact]
     public void Links_lead_to_files_and_headings_that_exist()
     {
-        var pages = Repository.Files(".", ".md").Where(
-            page => !page.Contains("node_modules", StringComparison.Ordinal));
-        var broken = from page in pages
+        var broken = from page in Repository.Files(".", ".md")
                      from Match link in Link().Matches(Repository.Read(page))
                      let target = link.Groups[1].Value
                      where !target.Contains(':', StringComparison.Ordinal) && !LeadsSomewhere(page, target)

@@ -3,7 +3,7 @@ namespace Synod.Repository.Tests;
 /// <summary>The files of the working tree, without what builds leave behind.</summary>
 internal static class Repository
 {
-    private static readonly string[] LeftBehind = ["bin", "obj", "artifacts", ".git", ".synod"];
+    private static readonly string[] LeftBehind = ["bin", "obj", "artifacts", ".git", ".synod", "node_modules"];
 
     /// <summary>The directory that holds the solution.</summary>
     public static string Root { get; } = FindRoot();
@@ -20,12 +20,17 @@ internal static class Repository
         var start = PathOf(below);
         return
         [
-            .. Directory.EnumerateFiles(start, "*" + ending, SearchOption.AllDirectories)
+            .. FilesIn(start, "*" + ending)
                 .Select(file => Path.GetRelativePath(Root, file).Replace('\\', '/'))
-                .Where(file => !file.Split('/').Intersect(LeftBehind).Any())
                 .Order(StringComparer.Ordinal),
         ];
     }
+
+    private static IEnumerable<string> FilesIn(string directory, string pattern) => Directory
+        .EnumerateDirectories(directory)
+        .Where(inner => !LeftBehind.Contains(Path.GetFileName(inner)))
+        .SelectMany(inner => FilesIn(inner, pattern))
+        .Concat(Directory.EnumerateFiles(directory, pattern));
 
     private static string FindRoot()
     {

@@ -1,6 +1,6 @@
 namespace Synod.Repository.Tests;
 
-/// <summary>What <c>./test.sh</c> runs and counts. Each job of the stand-in for the SDK has one test.</summary>
+/// <summary>What <c>./test.sh</c> runs and counts. Each project has one test in the stand-in for the SDK.</summary>
 [Trait("Category", "System")]
 [Trait("System", "Linux")]
 public sealed class TestScriptTests
@@ -25,17 +25,17 @@ public sealed class TestScriptTests
         """;
 
     [Theory]
-    [InlineData("./test.sh", 0, "6 passed, 0 failed")]
-    [InlineData("FAILS=Synod.Store.Tests ./test.sh", 1, "5 passed, 1 failed")]
-    [InlineData("FAILS=Synod.Simulation.Tests ./test.sh", 1, "5 passed, 1 failed")]
+    [InlineData("./test.sh", 0, "7 passed, 0 failed")]
+    [InlineData("FAILS=Synod.Store.Tests ./test.sh", 1, "6 passed, 1 failed")]
+    [InlineData("CRASHES=Synod.Simulation.Tests ./test.sh", 1, "6 passed, 1 failed")]
     [InlineData("FAILS=build ./test.sh", 1, "0 passed, 1 failed")]
     [InlineData("./test.sh --system", 0, "7 passed, 0 failed")]
     [InlineData("FAILS=Packages ./test.sh --system", 1, "6 passed, 1 failed")]
     [InlineData("FAILS=Root ./test.sh --system", 1, "6 passed, 1 failed")]
     [InlineData("FAILS=format ./test.sh --system", 1, "6 passed, 1 failed")]
     [InlineData("FAILS=publish ./test.sh --system", 1, "3 passed, 1 failed")]
-    [InlineData(".ci/run", 0, "13 passed, 0 failed")]
-    [InlineData("FAILS=Synod.Store.Tests .ci/run", 1, "12 passed, 1 failed")]
+    [InlineData(".ci/run", 0, "14 passed, 0 failed")]
+    [InlineData("FAILS=Synod.Store.Tests .ci/run", 1, "13 passed, 1 failed")]
     [InlineData("./test.sh store", 0, "1 passed, 0 failed")]
     [InlineData("./test.sh src/Synod.Store/ Some_test", 0, "1 passed, 0 failed")]
     [InlineData("./test.sh slow", 2, "  api.console endtoend engine other repository simulation store")]
@@ -62,7 +62,7 @@ public sealed class TestScriptTests
             {{Projects}}
             project src Synod.Api ../Synod.Store; project tests Synod.Api.Tests ../../src/Synod.Api
             git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm second
-            touch {{changed}}; ./test.sh --quick | awk '/ passed, .* s; / { print $2 }' | LC_ALL=C sort | xargs
+            touch {{changed}}; ./test.sh --quick | awk '$2 ~ /^Synod|^simulation/ { print $2 }' | LC_ALL=C sort | xargs
             """);
 
         Assert.Equal((0, jobs), (code, output));
