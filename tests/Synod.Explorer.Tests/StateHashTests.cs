@@ -6,6 +6,7 @@ namespace Synod.Explorer.Tests;
 public class StateHashTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_million_similar_inputs_have_no_collision_in_either_half()
     {
         var high = new HashSet<ulong>();

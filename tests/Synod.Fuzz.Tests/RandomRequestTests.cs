@@ -8,6 +8,7 @@ using Synod.Fuzz.Clients;
 namespace Synod.Fuzz.Tests;
 
 /// <summary>Changed requests cause no internal error, logged error or hang. The node serves afterwards.</summary>
+[Trait("Category", "Slow")]
 public sealed class RandomRequestTests(RunningNode node) : IClassFixture<RunningNode>
 {
     private const int PartsMax = 24;

@@ -4,6 +4,7 @@
 namespace Synod.Fuzz.Tests;
 
 /// <summary>The targets of <c>eng/bugs/fuzz.sh</c> keep working while the parsers change.</summary>
+[Trait("Category", "Slow")]
 public sealed class TargetTests
 {
     private static readonly string Findings = Path.Combine(AppContext.BaseDirectory, "Findings");

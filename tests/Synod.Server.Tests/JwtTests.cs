@@ -28,6 +28,7 @@ public sealed class JwtTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("RS256")]
     [InlineData("PS512")]
     [InlineData("ES384")]

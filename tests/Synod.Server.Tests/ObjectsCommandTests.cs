@@ -27,6 +27,7 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_export_of_an_import_has_the_same_bytes()
     {
         WriteSource(Transactions);
@@ -47,6 +48,7 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_server_that_refuses_long_writes_imports_all_before_a_long_transaction()
     {
         using (var file = File.Create(Source))
@@ -81,6 +83,7 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_import_and_an_export_continue()
     {
         WriteSource(Transactions);
@@ -191,6 +194,7 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void An_export_has_every_object_although_a_pack_removes_the_state_of_its_beginning()
     {
         using var client = new TestClient(server, _database);

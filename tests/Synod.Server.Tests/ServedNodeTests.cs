@@ -64,6 +64,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_long_deletion_is_logged_with_its_keys_as_text_and_counted()
     {
         await StartAsync(("max-txn-ops", "5000"));
@@ -118,6 +119,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
 
     /// <summary>A request cannot have two of the long keys as the bounds of its range.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_deletion_in_parts_needs_a_prefix_and_splits_a_part_that_is_refused()
     {
         await StartAsync();
@@ -135,6 +137,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_snapshot_count_does_not_rewrite_a_large_store_for_a_few_small_writes()
     {
         await StartAsync(("snapshot-count", "100"));

@@ -3,6 +3,7 @@ using Synod.Simulator.Growth;
 namespace Synod.Simulator.Tests;
 
 /// <summary>Holds the product against <c>growth.md</c>.</summary>
+[Trait("Category", "Slow")]
 public sealed class GrowthTests
 {
     private static readonly string[] QuickSections = ["etcd", "Redis", "ZooKeeper", "ZeroMQ", "Typed state"];

@@ -14,6 +14,7 @@ public sealed class AbortedUploadTests(RunningStore store) : IClassFixture<Runni
     private const string Warning = "drain";
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_reset_causes_no_warning()
     {
         var bucket = await store.NewBucketAsync();

@@ -28,6 +28,7 @@ public sealed class LearnerWriteTests
     private PlacedNodes.Member Learner => _cluster.Members[3];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Requests))]
     public void A_request_succeeds_if_only_the_answer_of_its_voter_is_lost(string request)
     {
@@ -45,6 +46,7 @@ public sealed class LearnerWriteTests
 
     /// <summary>Both requests have the same content and the same time.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Requests))]
     public void Only_one_of_two_equal_requests_succeeds(string request)
     {

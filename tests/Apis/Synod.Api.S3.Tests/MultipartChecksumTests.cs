@@ -10,6 +10,7 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
     private static readonly string[] Parts = [new('a', 5 << 20), "123456789"];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("crc32", true)]
     [InlineData("crc32c", true)]
     [InlineData("crc64nvme", true)]

@@ -4,6 +4,7 @@ namespace Synod.Api.S3.Tests;
 public sealed class PackFormatTests(RunningStore store) : IClassFixture<RunningStore>
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Concurrent_puts_succeed_while_the_identity_cannot_be_saved()
     {
         Directory.CreateDirectory(Path.Combine(store.DataDirectory, "identity.new"));

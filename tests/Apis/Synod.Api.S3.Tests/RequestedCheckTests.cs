@@ -13,6 +13,7 @@ public sealed class RequestedCheckTests(RunningStore store) : IClassFixture<Runn
     private const string Refused = "501 NotImplemented";
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("403 AccessDenied", "PUT /k", "x-amz-expected-bucket-owner: 111122223333")]
     [InlineData("403 AccessDenied", "PUT /k", Copy, "x-amz-source-expected-bucket-owner: 111122223333")]
     [InlineData(Refused, "PUT /k", Copy, "x-amz-copy-source-server-side-encryption-customer-algorithm: AES256")]

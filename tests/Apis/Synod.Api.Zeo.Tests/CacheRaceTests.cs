@@ -4,6 +4,7 @@ namespace Synod.Api.Zeo.Tests;
 /// Clients keep what they have loaded until they hear of a change, and never ask again. Each test repeats a race that
 /// has made the caches of ZEO's clients wrong.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class CacheRaceTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
 {
     private const int Commits = 150;

@@ -8,6 +8,7 @@ using Synod.Objects;
 namespace Synod.Api.Zeo.Tests;
 
 /// <summary>Three nodes in this process, with their databases on disk.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClusterTests : IAsyncLifetime
 {
     private const int RecordBytes = 20_000;

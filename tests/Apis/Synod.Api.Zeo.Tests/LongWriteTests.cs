@@ -3,6 +3,7 @@ namespace Synod.Api.Zeo.Tests;
 /// <summary>
 /// A server that refuses long writes. <see cref="WorstRequestTests"/> commits more objects on another one.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class LongWriteTests : IAsyncLifetime
 {
     private const int Objects = 12_000;

@@ -26,6 +26,7 @@ public sealed class LostHistoryTests(ServerUnderTest server) : IClassFixture<Ser
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_cache_whose_last_transaction_the_database_does_not_have_is_cleared()
     {
         using var client = new TestClient(server, server.NewDatabase());

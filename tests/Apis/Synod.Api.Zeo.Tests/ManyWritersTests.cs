@@ -1,6 +1,7 @@
 namespace Synod.Api.Zeo.Tests;
 
 /// <summary>The writes of clients wait for room, although 40 databases share the memory of the node.</summary>
+[Trait("Category", "Slow")]
 public sealed class ManyWritersTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>
 {
     [Fact]

@@ -21,6 +21,7 @@ public sealed class MultiDatabaseTests : IAsyncLifetime
     public Task DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(WithClass, true)]
     [InlineData(WithoutClass, true)]
     [InlineData(".e encrypted", true)]

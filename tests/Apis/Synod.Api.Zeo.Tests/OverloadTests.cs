@@ -25,6 +25,7 @@ public sealed class OverloadTests : IAsyncLifetime
     public Task DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public void A_record_above_all_budgets_is_stored_and_loaded()
     {
@@ -35,6 +36,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task Pipelined_loads_wait_for_their_reader_and_keep_their_order()
     {
@@ -49,6 +51,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task A_stalled_reader_is_disconnected_instead_of_a_healthy_one()
     {
@@ -65,6 +68,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task At_the_limit_long_reads_wait_and_commits_go_on()
     {
@@ -82,6 +86,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task At_the_limit_a_new_client_gets_short_answers()
     {
@@ -103,6 +108,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1, 500_000)]
     [InlineData(3_000, 1)]
     [Checklist("30")]
@@ -215,6 +221,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public void A_command_does_not_wait_for_all_pipelined_scans()
     {
@@ -233,6 +240,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public void A_record_above_the_limit_returns_the_memory_of_its_transaction()
     {

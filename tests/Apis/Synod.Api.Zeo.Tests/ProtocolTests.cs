@@ -23,6 +23,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_probe_gets_the_state_of_all_databases()
     {
         using var user = new TestClient(server, ServerUnderTest.SharedDatabase);

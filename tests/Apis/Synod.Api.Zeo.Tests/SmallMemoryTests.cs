@@ -24,6 +24,7 @@ public sealed class SmallMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_transaction_above_half_of_the_memory_is_refused()
     {
         using var client = new TestClient(_server, "t1");

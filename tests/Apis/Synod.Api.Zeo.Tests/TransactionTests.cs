@@ -190,6 +190,7 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Many_clients_vote_at_the_same_time()
     {
         await Task.WhenAll(Enumerable.Range(0, 40).Select(number => Task.Factory.StartNew(() =>
@@ -220,6 +221,7 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_record_that_is_too_large_prevents_the_commit_and_the_client_goes_on()
     {
         _one.Store(1, (5, 0, "a"));

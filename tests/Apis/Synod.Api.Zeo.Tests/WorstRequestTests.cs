@@ -1,6 +1,7 @@
 namespace Synod.Api.Zeo.Tests;
 
 /// <summary>No request holds up the others. The tests count records, and read no clock.</summary>
+[Trait("Category", "Slow")]
 public sealed class WorstRequestTests : IAsyncLifetime
 {
     private const int Objects = 17_000;

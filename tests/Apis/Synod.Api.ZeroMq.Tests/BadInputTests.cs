@@ -37,6 +37,7 @@ public sealed class BadInputTests(ServerUnderTest server) : IClassFixture<Server
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(FaultyRequests))]
     public async Task A_faulty_request_changes_nothing_and_its_answer_says_why(string text, string[] request)
     {
@@ -146,6 +147,7 @@ public sealed class BadInputTests(ServerUnderTest server) : IClassFixture<Server
 
     /// <summary>Its requests are short, but their answers would fill the memory.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_never_reads_is_not_read_any_more()
     {
         using var client = await RawClient.ConnectAsync(server);
@@ -169,6 +171,7 @@ public sealed class BadInputTests(ServerUnderTest server) : IClassFixture<Server
 
     /// <summary>Each of its pings asks for an answer.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_sends_pings_and_never_reads_is_not_read_any_more()
     {
         using var client = await RawClient.ConnectAsync(server);

@@ -3,6 +3,7 @@ using Synod.Client.ZeroMq;
 namespace Synod.Api.ZeroMq.Tests;
 
 /// <summary>Every connection breaks after some requests, and the client sends requests again.</summary>
+[Trait("Category", "Slow")]
 public sealed class BrokenConnectionTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>, IDisposable
 {
     private const int Changes = 400;

@@ -14,6 +14,7 @@ public sealed class ChangeWaitTests(ServerUnderTest server) : IClassFixture<Serv
 
     /// <summary>The request would otherwise read its keys again and again without a pause.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_wait_on_a_server_with_too_many_watchers_lasts_its_time()
     {
         var others = new Others();

@@ -16,6 +16,7 @@ public sealed class WorstRequestTests(ServerUnderTest server) : IClassFixture<Se
     private static readonly Caller s_root = new(AccessState.Root);
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task A_user_that_opens_1100_sessions_ends_only_its_own()
     {

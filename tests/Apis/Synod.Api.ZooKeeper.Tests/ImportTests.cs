@@ -33,6 +33,7 @@ public sealed class ImportTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void No_changed_bit_of_the_last_log_loses_a_write()
     {
         for (var bit = 8 * HeaderBytes; bit < 8 * (HeaderBytes + s_recordBytes); bit++)

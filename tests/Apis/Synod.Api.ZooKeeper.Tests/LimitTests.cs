@@ -23,6 +23,7 @@ public sealed class LimitTests(ServerUnderTest server) : IClassFixture<ServerUnd
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_with_a_lower_limit_for_requests_applies_the_long_writes_of_another()
     {
         await using ServerUnderTest strict = new(),
@@ -47,6 +48,7 @@ public sealed class LimitTests(ServerUnderTest server) : IClassFixture<ServerUnd
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Watches_are_refused_above_their_share_and_end_with_their_connection()
     {
         using (var client = await server.OpenAsync())

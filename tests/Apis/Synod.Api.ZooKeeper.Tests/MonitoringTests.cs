@@ -71,6 +71,7 @@ public sealed class MonitoringTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_path_adds_no_line_and_a_long_answer_is_cut()
     {
         using var client = await Server.OpenAsync();

@@ -22,6 +22,7 @@ public sealed class WorstRequestTests(ServerUnderTest server) : IClassFixture<Se
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task A_multi_above_the_limit_is_refused_in_its_turn_and_the_session_goes_on()
     {

@@ -135,6 +135,7 @@ public class CrashTests
 
     [Checklist("28")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_a_crash_at_any_write_all_that_was_acknowledged_is_there()
     {
         var crashAt = 0;
@@ -215,6 +216,7 @@ public class CrashTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_a_crash_at_any_write_the_journal_opens_on_a_full_disk()
     {
         foreach (var (crashed, persisted, posted) in CrashesOnAFullDisk(Tears()))

@@ -5,6 +5,7 @@ namespace Synod.Storage.Tests;
 public sealed class PositionIndexTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void It_has_the_same_content_as_a_simple_dictionary()
     {
         var random = new Random(4);

@@ -49,6 +49,7 @@ public sealed class RunningIdentityTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_save_is_neither_taken_for_damage_nor_undone()
     {
         var saves = Task.Run(() =>

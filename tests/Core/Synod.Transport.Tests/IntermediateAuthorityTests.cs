@@ -29,6 +29,7 @@ public sealed class IntermediateAuthorityTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("sibling", Untrusted)]
     [InlineData("namesake", Untrusted)]
     [InlineData("forged", Untrusted)]

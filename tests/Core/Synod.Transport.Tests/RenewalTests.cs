@@ -34,6 +34,7 @@ public sealed class RenewalTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true, "only for servers", "lacks the extended key usage clientAuth")]
     [InlineData(true, "only for clients", "lacks the extended key usage serverAuth")]
     [InlineData(false, "only for clients", "lacks the extended key usage serverAuth")]
@@ -138,6 +139,7 @@ public sealed class RenewalTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Trait("System", "Linux")]
     public void A_key_that_fits_no_cipher_suite_does_not_replace_the_one_in_use()
     {

@@ -23,6 +23,7 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_certificate_of_another_authority_is_refused()
     {
         using var other = new Certificates();

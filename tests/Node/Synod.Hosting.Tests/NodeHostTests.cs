@@ -168,6 +168,7 @@ public sealed class NodeHostTests : IDisposable
 
     /// <summary>Otherwise a stranger at that address could answer with any member list.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_of_a_cluster_with_TLS_does_not_ask_a_former_address_without_it()
     {
         var authority = new CertificateAuthority(Path.Combine(_directory.FullName, "certs"));

@@ -44,6 +44,7 @@ public sealed class RegisterHostTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task After_a_fault_outside_the_registers_their_thread_still_answers()
     {
         await AppendAsync(0, "a");

@@ -34,6 +34,7 @@ public sealed class DisposalTests
 
     /// <summary>The answer has many frames, so that the disposal often happens while it is parsed.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Disposing_a_client_never_changes_an_answer_that_is_arriving()
     {
         const int Rounds = 40;

@@ -13,6 +13,7 @@ public sealed class SubtreeCopyTests
     private const int Steps = 1000;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_copy_is_always_the_state_of_its_revision_and_reports_each_change_once()
     {
         var (applied, gaps, known) = (0, 0, 0);

@@ -116,6 +116,7 @@ public sealed class ApplicationTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Instances_share_a_cache_whose_entries_expire()
     {
         var (one, other) = (CacheOf(0), CacheOf(1));

@@ -84,6 +84,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public async Task A_member_that_restores_again_after_it_has_lost_its_disk_and_its_note_is_refused(int lost)
@@ -269,6 +270,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Slices_of_any_length_come_back_as_they_were_written()
     {
         int[] lengths = [0, 1, 4 << 20, (4 << 20) - 8, 17 << 20, 0];

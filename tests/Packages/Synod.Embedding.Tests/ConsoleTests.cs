@@ -106,6 +106,7 @@ public sealed class ConsoleTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("Origin", "http://other.example", 403)]
     [InlineData("Origin", "null", 403)]
     [InlineData("Sec-Fetch-Site", "same-site", 403)]

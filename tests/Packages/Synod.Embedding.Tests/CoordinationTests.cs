@@ -61,6 +61,7 @@ public sealed class CoordinationTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_lock_survives_the_node_through_which_it_was_taken()
     {
         // The client has used node 0 so far, because that is its first endpoint.

@@ -98,6 +98,7 @@ public sealed class DiscoveredDeploymentTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_deployment_that_lacks_a_state_machine_is_held_up_because_it_could_take_no_vote()
     {
         await using var platform = new Platform(output) { Configure = options => options.Founders = 1 };

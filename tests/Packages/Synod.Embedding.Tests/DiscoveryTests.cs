@@ -16,6 +16,7 @@ using static Synod.Embedding.Tests.PlatformChecks;
 namespace Synod.Embedding.Tests;
 
 /// <summary>Instances that find each other, and come and go without an operator.</summary>
+[Trait("Category", "Slow")]
 public sealed class DiscoveryTests(ITestOutputHelper output)
 {
     [Fact]

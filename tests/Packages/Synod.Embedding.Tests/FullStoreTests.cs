@@ -11,6 +11,7 @@ public sealed class FullStoreTests
     private static readonly byte[] Value = new byte[QuotaBytes / 100];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Caches_evict_their_oldest_entries_and_leave_room_for_locks()
     {
         await using var cluster = await StartAsync();

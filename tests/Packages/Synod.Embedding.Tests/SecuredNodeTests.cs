@@ -45,6 +45,7 @@ public sealed class SecuredNodeTests : IDisposable
     /// </summary>
     /// <remarks>There are three members, because the leader of two confirms a read alone.</remarks>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Users_that_no_quorum_has_confirmed_for_some_seconds_do_not_count(bool hasAppliedThem)

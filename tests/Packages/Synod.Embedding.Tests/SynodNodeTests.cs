@@ -220,6 +220,7 @@ public sealed class SynodNodeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_founder_that_meets_its_real_cluster_stops_its_state_machines_too()
     {
         var all = Three();

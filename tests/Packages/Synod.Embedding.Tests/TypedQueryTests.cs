@@ -17,6 +17,7 @@ public sealed partial class TypedQueryTests
     private readonly Theatre _machine = new();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_tree_agrees_with_a_sorted_dictionary_and_stays_shallow()
     {
         var random = new Random(1);

@@ -194,6 +194,7 @@ public sealed class TypedRowTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_oldest_answers_are_forgotten_alike_after_a_snapshot()
     {
         void Remember(int i)

@@ -20,6 +20,7 @@ public sealed class TypedSimulationTests
     private readonly List<Watch> _watches = [];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Indexes_ranges_expiry_and_subscriptions_agree_with_a_plain_model() => Assert.Empty(Run(1));
 
     [Theory]

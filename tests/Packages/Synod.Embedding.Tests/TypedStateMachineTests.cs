@@ -29,6 +29,7 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Each_command_counts_once_while_instances_restart()
     {
         var (sent, isRestarting) = (0, true);
@@ -68,6 +69,7 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_slow_command_does_not_starve_beside_a_busy_instance()
     {
         var runs = 0;
@@ -112,6 +114,7 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Commands_that_exceed_one_transaction_together_are_all_applied()
     {
         await Task.WhenAll(Enumerable.Range(0, 8).Select(
@@ -139,6 +142,7 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
 
     /// <summary>A letter for each send: Applied but timed out, Timed out only, Forgotten, Refused, Normal.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("AN", "1", 1)]
     [InlineData("TAAN", "1", 1)]
     [InlineData("FN", "1", 1)]

@@ -26,6 +26,7 @@ public sealed class CollectionTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Only_the_parts_of_a_large_map_that_are_used_are_loaded()
     {
         var store = _database.Open<Library>();
@@ -52,6 +53,7 @@ public sealed class CollectionTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(-1)]
     public async Task Keys_can_be_added_in_any_direction(int step)
@@ -72,6 +74,7 @@ public sealed class CollectionTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -157,6 +160,7 @@ public sealed class CollectionTests
     /// Each transaction changes a part of the keys. Some of them split or remove nodes, and others must notice it.
     /// </summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public async Task Merged_changes_are_the_same_as_changes_one_after_the_other(int seed)

@@ -63,6 +63,7 @@ public sealed class IndexTests
         orders.Select(static order => order.Number).Order().ToArrayAsync();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_query_loads_only_the_objects_that_match()
     {
         var store = await OpenAsync();
@@ -126,6 +127,7 @@ public sealed class IndexTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_index_can_be_added_later()
     {
         await _database.Open<OldShop>().WriteAsync(async shop =>

@@ -23,6 +23,7 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
         store.WriteAsync(counter => Task.FromResult(++counter.Value));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_store_uses_the_servers_that_it_can_reach()
     {
         var storage = server.NewDatabase();
@@ -78,6 +79,7 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("loadBefore", false)]
     [InlineData("vote", false)]
     [InlineData("vote", true)]

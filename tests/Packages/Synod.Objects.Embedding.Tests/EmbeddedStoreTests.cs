@@ -87,6 +87,7 @@ public sealed class EmbeddedStoreTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Transfers_on_all_nodes_keep_the_sum()
     {
         await using var cluster = await SynodTestCluster.StartAsync(3, options => options.AddObjectStore(Name));
@@ -109,6 +110,7 @@ public sealed class EmbeddedStoreTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Every_transaction_is_carried_out_once_although_nodes_stop()
     {
         await using var cluster = await SynodTestCluster.StartAsync(3, options => options.AddObjectStore(Name));

@@ -27,6 +27,7 @@ public sealed class HostingTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_silo_and_a_client_find_each_other()
     {
         await using var cluster = await SynodTestCluster.StartAsync(1);

@@ -63,6 +63,7 @@ public sealed class ReminderTableTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_range_that_wraps_has_all_reminders_of_several_pages()
     {
         var grains = Enumerable.Range(0, 600).Select(static number => GrainId.Create("user", $"{number}")).ToList();

@@ -9,6 +9,7 @@ namespace Synod.Blobs.Tests;
 public sealed class BucketDeletionTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void In_no_order_of_their_steps_do_a_put_and_the_deletion_of_its_bucket_both_succeed(bool isAnnounced)

@@ -69,6 +69,7 @@ public sealed class ChunkFaultTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(300_000, 20)]
     [InlineData(4, 40)]
     public void Chunks_of_abandoned_uploads_do_not_pile_up_behind_slow_peers(int bytes, int sentMax) =>

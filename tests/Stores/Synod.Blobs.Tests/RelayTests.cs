@@ -74,6 +74,7 @@ public sealed class RelayTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("ob/0000000000000001/a/b", true)]
     [InlineData("lob/0000000000000001/a0000000000000002", true)]
     [InlineData("ob/000000000000000x/a", false)]

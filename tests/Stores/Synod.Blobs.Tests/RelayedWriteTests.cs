@@ -18,6 +18,7 @@ public sealed class RelayedWriteTests
     private PlacedNodes.Member Learner => _cluster.Members[3];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("old", null, 0, false)]
     [InlineData("old", null, 0, true)]
     [InlineData("old", "new", 0, false)]

@@ -54,6 +54,7 @@ public sealed class TableBalanceTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(0)]
     [InlineData(3)]
     public void A_join_or_a_departure_moves_only_the_share_of_that_member(int zones)

@@ -104,6 +104,7 @@ public class CommandFuzzTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Two_stores_treat_any_bytes_alike_and_malformed_commands_change_nothing()
     {
         var random = new Random(77);

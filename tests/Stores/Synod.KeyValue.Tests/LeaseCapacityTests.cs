@@ -9,6 +9,7 @@ public sealed class LeaseCapacityTests
 {
     /// <summary>No replica could read a snapshot with one more.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_full_store_grants_no_further_lease()
     {
         var store = new TestStore();

@@ -13,6 +13,7 @@ public class LeaseLoadTests
     private readonly TestStore _store = new();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_hundred_thousand_leases_are_renewed_and_expire_with_few_arrays()
     {
         const int Count = 100_000;

@@ -126,6 +126,7 @@ public sealed class LongWriteTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_write_returns_at_most_32_megabytes_of_a_range()
     {
         for (var i = 0; i < 33; i++)

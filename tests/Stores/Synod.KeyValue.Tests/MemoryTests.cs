@@ -10,6 +10,7 @@ public class MemoryTests
     private const int Keys = 200_000;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_store_is_few_objects_and_about_two_hundred_bytes_a_key()
     {
         var store = new OrderedStore();

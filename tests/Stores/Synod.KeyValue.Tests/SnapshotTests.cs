@@ -7,6 +7,7 @@ namespace Synod.KeyValue.Tests;
 public class SnapshotTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(8, 40, 300)]
     [InlineData(60, 30, 400)]
     [InlineData(800, 4, 1500)]

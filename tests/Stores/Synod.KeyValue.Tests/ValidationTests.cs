@@ -75,6 +75,7 @@ public class ValidationTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Apply_refuses_values_that_no_slab_can_contain()
     {
         var store = new TestStore();

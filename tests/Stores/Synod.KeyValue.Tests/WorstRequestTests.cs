@@ -130,6 +130,7 @@ public sealed class WorstRequestTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     [Checklist("30")]
@@ -164,6 +165,7 @@ public sealed class WorstRequestTests
 
     /// <summary>The cache of embedded nodes finds its oldest entries like this, and has up to 500,000.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_sort_by_a_number_is_never_refused()
     {
         const int Entries = 320_000, Limit = 4096;

@@ -32,6 +32,7 @@ public sealed class LargeTransactionTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_large_commit_writes_small_batches_and_survives_a_crash_after_each()
     {
         var (key, writer, slot) = (new TransactionKey(1, 1), new OperationWriter(), 0u);

@@ -245,6 +245,7 @@ public sealed class PackTests : IDisposable
 
     /// <summary>Such a record is tiny after compression, and every replica scans it.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_scanner_gives_up_before_its_stack_fills_the_memory()
     {
         var record = new byte[9_000_000];

@@ -9,6 +9,7 @@ namespace Synod.Objects.Tests;
 public sealed class StorageTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_commands_have_the_same_effects_in_memory_and_on_disk_with_restarts_and_snapshots()
     {
         using var memory = new TestDatabase();

@@ -236,6 +236,7 @@ public sealed class TreeStateTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void No_damaged_command_throws_or_breaks_the_tree()
     {
         var random = new Random(3);

@@ -83,6 +83,7 @@ public class CommitWorldTests
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("two participants, a recovery", 12_572, 22)]
     [InlineData("two participants, a recovery, an acceptor crashes", 25_144, 23)]
     [InlineData("a participant, a recovery, acceptors with late writes, one crashes", 19_261, 30)]
@@ -115,6 +116,7 @@ public class CommitWorldTests
         Both_outcomes_are_reached_if_a_role(bug, steps);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("aborts without the results of phase 1", 15)]
     [InlineData("phase 1 of one acceptor", 12)]
     [InlineData("an acceptor answers before the write", 12)]

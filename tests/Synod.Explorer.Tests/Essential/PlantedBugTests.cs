@@ -178,6 +178,7 @@ public class PlantedBugTests
         The_checks_of_the_real_roles_prevent_a_second_chosen_value("continues a ballot of an earlier life");
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("P1 ballot reuse after restart")]
     [InlineData("P2 ballot of a timed-out accept used again")]
     public void The_checks_of_the_real_roles_prevent_a_second_chosen_value(string bug)

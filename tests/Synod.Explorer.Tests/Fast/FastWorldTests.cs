@@ -5,6 +5,7 @@ using Synod.Paxos.Fast;
 namespace Synod.Explorer.Tests.Fast;
 
 /// <summary>Pinned numbers of unique states of small worlds, and a coordinator that breaks a rule.</summary>
+[Trait("Category", "Slow")]
 public class FastWorldTests
 {
     private static readonly Dictionary<string, FastWorldOptions> Canonical = new()

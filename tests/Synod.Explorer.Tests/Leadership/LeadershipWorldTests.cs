@@ -47,6 +47,7 @@ public class LeadershipWorldTests
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("heartbeats", 18_423, 22)]
     [InlineData("heartbeats, a crash", 12_960, 21)]
     [InlineData("an external detector", 11_045, 22)]
@@ -108,6 +109,7 @@ public class LeadershipWorldTests
         AssertFound("counts one promise for all acceptors", LeadershipProperties.LeadersAreElected, 3);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Two_values_are_chosen_if_one_promise_counts_for_all_acceptors() =>
         AssertFound("counts one promise for all acceptors", LeadershipProperties.Agreement, 10);
 

@@ -5,6 +5,7 @@ using Synod.Paxos;
 namespace Synod.Explorer.Tests.Multi;
 
 /// <summary>Every order of events around one change of members and one crash.</summary>
+[Trait("Category", "Slow")]
 public class ChangeWorldTests
 {
     private static readonly NodeId One = new(1), Two = new(2), Three = new(3);

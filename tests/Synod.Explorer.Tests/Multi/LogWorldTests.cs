@@ -35,6 +35,7 @@ public class LogWorldTests
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("two nodes, rival leaders", 6_302, 20)]
     [InlineData("two nodes, a crash", 11_063, 16)]
     [InlineData("two nodes, late syncs, a crash", 61_480, 24)]

@@ -16,6 +16,7 @@ public class SandboxTests
         Assert.Contains(closing, Find(bug).FindCounterExample().Closing, StringComparison.Ordinal);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Bugs))]
     public void Random_moves_never_throw_and_choose_two_values_only_with_a_bug(string bug)
     {

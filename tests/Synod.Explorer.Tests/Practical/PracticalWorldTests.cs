@@ -10,6 +10,7 @@ namespace Synod.Explorer.Tests.Practical;
 public class PracticalWorldTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("two members, refusals, late writes, one learns", 52_759, 35)]
     [InlineData("three members, a crash", 29_029, 16)]
     public void All_properties_hold_in_every_state_of(string world, int states, int depth)

@@ -5,6 +5,7 @@ namespace Synod.Explorer.Tests.Registers;
 public sealed class HorizonWorldTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Horizons_lose_no_value_and_revive_none()
     {
         var result = Explore(new HorizonWorld { SendsConditionally = true, LosesDisks = true });

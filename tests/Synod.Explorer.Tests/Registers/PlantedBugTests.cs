@@ -44,6 +44,7 @@ public class PlantedBugTests
 
     [Checklist("17", "40", "41")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("phase-1 quorum minus one", 10)]
     [InlineData("an accept erases the promise", 14)]
     [InlineData("an acceptor ignores the condition", 10)]
@@ -70,6 +71,7 @@ public class PlantedBugTests
 
     [Checklist("P1", "2")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_ballot_gets_two_values_if_it_is_reused_after_a_restart()
     {
         // A check of the real proposer also fails, after fewer steps. So the search must go on.

@@ -6,6 +6,7 @@ namespace Synod.Explorer.Tests.Registers;
 /// Pinned numbers of unique states of small worlds of CASPaxos. If a number changes, a role behaves differently: find
 /// the reason before you pin the new number.
 /// </summary>
+[Trait("Category", "Slow")]
 public class RegisterWorldTests
 {
     [Checklist("35", "40", "41")]

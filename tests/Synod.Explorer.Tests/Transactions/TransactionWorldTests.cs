@@ -10,6 +10,7 @@ public class TransactionWorldTests
 
     [Checklist("25")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("ab ab", 2, 2, false, 156_278, 20)]
     [InlineData("ab ab", 1, 1, true, 33_807, 20)]
     [InlineData("acd bcd", 1, 0, false, 3_930, 19)]

@@ -4,6 +4,7 @@ using Synod.EndToEnd.Tests.Overload;
 namespace Synod.Server.Tests.Apis;
 
 /// <summary>The same requests give the same metrics on every port.</summary>
+[Trait("Category", "Slow")]
 public sealed class RequestMetricsTests : IDisposable
 {
     private const int ValueBytes = 100_000;

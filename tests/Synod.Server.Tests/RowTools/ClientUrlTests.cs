@@ -2,6 +2,7 @@ using Synod.Transport.Tls;
 
 namespace Synod.Server.Tests.RowTools;
 
+[Trait("Category", "Slow")]
 public sealed class ClientUrlTests : RowsTest
 {
     private const string Setting = nameof(SynodNodeOptions.AllowDataAccess);

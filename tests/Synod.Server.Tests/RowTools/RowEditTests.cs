@@ -8,6 +8,7 @@ namespace Synod.Server.Tests.RowTools;
 public sealed class RowEditTests : RowsTest
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_edit_is_conditional_obeys_indexes_reaches_watchers_and_is_audited()
     {
         var node = await StartAsync<Billing>();
@@ -37,6 +38,7 @@ public sealed class RowEditTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_value_that_would_be_stored_differently_is_refused()
     {
         await StartAsync<Billing>();
@@ -64,6 +66,7 @@ public sealed class RowEditTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Rows_are_found_by_the_types_of_their_indexes()
     {
         await StartAsync<Billing>();
@@ -99,6 +102,7 @@ public sealed class RowEditTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_edit_needs_the_setting_and_a_user_with_the_permission()
     {
         string[] put = ["put", Bills, "a", BillOf("A")];

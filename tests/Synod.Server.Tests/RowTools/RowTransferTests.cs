@@ -5,6 +5,7 @@ namespace Synod.Server.Tests.RowTools;
 public sealed class RowTransferTests : RowsTest
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_backup_of_an_application_gives_its_export_and_a_later_version_imports_it()
     {
         var node = await StartAsync<Billing>(static options => options.AddStateMachine<Counter>("counter"));
@@ -88,6 +89,7 @@ public sealed class RowTransferTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_import_replaces_no_exported_amount_by_a_calculation()
     {
         await StartAsync<Billing>();
@@ -112,6 +114,7 @@ public sealed class RowTransferTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_file_is_read_exactly_or_refused_with_its_line()
     {
         await StartAsync<Billing>();

@@ -14,6 +14,7 @@ public sealed class GroupTests
     private static readonly ulong Seeds = (ulong)TestSeeds.Number("SYNOD_SEEDS", 6);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_faults_show_nothing_wrong_in_either_of_two_groups()
     {
         for (var seed = 1ul; seed <= Seeds; seed++)

@@ -19,6 +19,7 @@ public sealed class UnusualStateMachineTests
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(20);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(0)]
     [InlineData(0, 5, 0, 0)]
     [InlineData(3, Chunk + 1, 0)]

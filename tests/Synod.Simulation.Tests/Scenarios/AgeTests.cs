@@ -19,6 +19,7 @@ public sealed class AgeTests(ITestOutputHelper output)
 
     /// <summary>The client renews once, when several leaders have recorded its silence, and then dies.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("move", 3, 1.2)]
     [InlineData("restart", 3, 1.3)]
     [InlineData("kill", 3, 1.4)]
@@ -120,6 +121,7 @@ public sealed class AgeTests(ITestOutputHelper output)
 
     /// <summary>The files have a record of its silence, but not the renewal that followed.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("recover", "lease")]
     [InlineData("recover", "session")]
     [InlineData("restore", "lease")]

@@ -11,6 +11,7 @@ namespace Synod.Simulation.Tests;
 public sealed class BacklogTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("keys")]
     [InlineData("registers")]
     [InlineData("objects")]

@@ -22,6 +22,7 @@ public sealed class BreakdownTests
     public static TheoryData<string> Actors => [.. Breakdowns.Actors];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Actors))]
     public void A_node_does_not_stay_ready_without_an_actor(string actor) =>
         Run(1, [StoreName.Registers, StoreName.Objects], async (world, tools) =>

@@ -94,6 +94,7 @@ public sealed class CopiedDirectoryTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void A_copy_from_before_the_cluster_grew_waits_for_the_present_voters(ulong seed) =>

@@ -86,6 +86,7 @@ public sealed class DiskTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_stalled_disk_of_the_leader_stops_the_cluster_for_a_few_election_timeouts_at_most(ulong seed)
     {

@@ -15,6 +15,7 @@ namespace Synod.Simulation.Tests;
 public sealed class EpochTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(4)]

@@ -312,6 +312,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Thousands_of_leases_that_end_at_once_need_no_more_time_than_one()
     {
         const int Commands = 20;

@@ -246,6 +246,7 @@ public sealed class NodeLifeTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_recovery_that_was_interrupted_anywhere_can_be_repeated() =>
         Run(2, [.. NodeWorld.OtherStores], static async (world, tools) =>
         {

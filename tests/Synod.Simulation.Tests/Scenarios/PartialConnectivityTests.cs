@@ -16,6 +16,7 @@ public sealed class PartialConnectivityTests
     public static TheoryData<ulong> Seeds => TestSeeds.UpToEight(countByDefault: 4);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Quorum_loss_the_only_node_with_a_quorum_takes_over_from_a_living_leader(ulong seed)
     {
@@ -33,6 +34,7 @@ public sealed class PartialConnectivityTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Constrained_election_the_only_possible_leader_is_behind(ulong seed)
     {

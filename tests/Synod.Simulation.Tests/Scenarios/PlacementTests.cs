@@ -57,6 +57,7 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void With_all_copies_again_the_voters_have_everything_and_a_learner_still_serves() => Run(5, async cluster =>
     {
         await cluster.SetCopiesAsync(ContentCopies.All);
@@ -81,6 +82,7 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void New_disks_during_a_slow_move_lose_no_chunk() => Run(members: 3, async cluster =>
     {
         var voters = cluster.Members.ToList();
@@ -98,6 +100,7 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void New_disks_during_a_slow_upload_lose_none_of_its_chunks() => Run(members: 6, async cluster =>
     {
         var learners = cluster.Members[3..];

@@ -13,6 +13,7 @@ public sealed class RecoveryTests
     public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_node_far_behind_catches_up_from_the_others_journals(ulong seed)
     {

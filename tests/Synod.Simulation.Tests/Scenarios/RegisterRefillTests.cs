@@ -9,6 +9,7 @@ public sealed class RegisterRefillTests
 {
     /// <summary>One TCP connection carries about 1 Mbit/s at this round trip if 1 % of its packets are lost.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1, 40, 100_000)]
     [InlineData(10, 5, Megabyte)]
     public void An_answer_that_waits_in_a_queue_is_not_requested_again(int mbit, int values, int valueBytes) =>

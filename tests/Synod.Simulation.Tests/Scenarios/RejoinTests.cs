@@ -14,6 +14,7 @@ namespace Synod.Simulation.Tests;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>Instances with discovery that have lost their place, and return with their disks.</summary>
+[Trait("Category", "Slow")]
 public sealed class RejoinTests
 {
     /// <summary>A disk with so little free space takes no chunk.</summary>
@@ -58,7 +59,6 @@ public sealed class RejoinTests
 
     /// <summary>Each world ends the start after one more change of files, until a start is complete first.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_removed_instance_that_is_killed_while_it_deletes_its_files_finds_no_damage_and_keeps_none()
     {
         var changes = 1;

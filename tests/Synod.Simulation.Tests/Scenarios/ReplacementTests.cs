@@ -116,6 +116,7 @@ public sealed class ReplacementTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_deployment_that_starts_each_successor_first_never_weakens_a_store(ulong seed) =>
         Run(seed, AllStores, discovers: true, script: static async (world, tools) =>
@@ -167,6 +168,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_vote_moves_without_the_chunks_and_its_member_stays_until_they_are_copied() =>
         Run(1, AllStores, discovers: true, script: static async (world, tools) =>
         {

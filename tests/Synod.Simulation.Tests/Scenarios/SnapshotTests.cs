@@ -17,6 +17,7 @@ namespace Synod.Simulation.Tests;
 /// Snapshots: taken, loaded at a start, followed by log truncation, sent to peers, damaged, and interrupted at every
 /// point.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class SnapshotTests
 {
     public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
@@ -56,7 +57,6 @@ public sealed class SnapshotTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void A_fetch_that_outlasts_many_intervals_of_snapshots_is_not_repeated(int receivers)
@@ -143,7 +143,6 @@ public sealed class SnapshotTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [MemberData(nameof(SeedsOfCrashes))]
     public void A_crash_at_any_request_of_snapshots_and_trimming_costs_nothing(ulong seed)
     {
@@ -167,7 +166,6 @@ public sealed class SnapshotTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [MemberData(nameof(SeedsOfCrashes))]
     public void A_receiver_that_crashes_at_any_request_catches_up_in_the_end(ulong seed)
     {

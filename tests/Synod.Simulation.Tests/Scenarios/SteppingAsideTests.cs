@@ -19,6 +19,7 @@ public sealed class SteppingAsideTests
     /// stalled leader.
     /// </summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_disk_that_hangs_delays_renewals_for_about_two_seconds()
     {
         var longest = Enumerable.Range(1, 4).Max(static seed =>

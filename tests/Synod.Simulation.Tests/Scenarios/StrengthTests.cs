@@ -160,6 +160,7 @@ public sealed class StrengthTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void A_planned_replacement_shows_no_lost_failure_and_blames_no_other_member(ulong seed) =>

@@ -12,6 +12,7 @@ namespace Synod.Simulation.Tests;
 public sealed class TrustedChangeTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(2, 1, false)]
     [InlineData(2, 0, true)]
     [InlineData(2, 1, true)]

@@ -10,6 +10,7 @@ public sealed class BlobWorldTests(ITestOutputHelper output)
     private const int SeedsPerBugMax = 200;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Committed_chunks_stay_on_a_quorum_and_all_others_are_collected() =>
         TestSeeds.RunBatch(StoreWorlds.Chunks, output);
 

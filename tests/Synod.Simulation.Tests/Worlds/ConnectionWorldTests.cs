@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Synod.Simulation.Tests;
 
 /// <summary>The worlds whose APIs would continue on the thread pool.</summary>
+[Trait("Category", "Slow")]
 public sealed class ConnectionWorldTests(ITestOutputHelper output)
 {
     [Fact]
@@ -15,7 +16,6 @@ public sealed class ConnectionWorldTests(ITestOutputHelper output)
     public void Locks_and_elections_show_nothing_wrong() => TestSeeds.RunBatch(ApiWorlds.Locks, output);
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData("redis", 2)]
     [InlineData("redis", 3)]
     [InlineData("locks", 1)]

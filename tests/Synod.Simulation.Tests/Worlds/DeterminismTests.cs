@@ -5,6 +5,7 @@ using Synod.Simulation.Worlds;
 namespace Synod.Simulation.Tests;
 
 /// <summary>A seed is worth something only if it says everything.</summary>
+[Trait("Category", "Slow")]
 public sealed class DeterminismTests
 {
     [Theory]

@@ -9,10 +9,17 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
 {
     private const int SeedsPerBugMax = 13; // One for each first mistake.
 
+    /// <summary>These few seeds miss some situations, so only the whole batch below checks them.</summary>
     [Fact]
+    public void Ten_seeds_of_whole_nodes_show_nothing_wrong() =>
+        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(1, 10));
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void Whole_nodes_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.WholeNodes, output);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Instances_that_come_and_go_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.Discovery, output);
 
     [Fact]

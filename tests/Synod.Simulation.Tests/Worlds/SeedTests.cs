@@ -15,6 +15,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     public void Nothing_wrong_is_seen_in_random_worlds() => TestSeeds.RunBatch(LogWorlds.Log, output);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(33)] // An acceptance of a run of slots was counted below the floor.
     [InlineData(122)] // A refused node never answered.
     [InlineData(160)] // A read waited forever in the apply actor.

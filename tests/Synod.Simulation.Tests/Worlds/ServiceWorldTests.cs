@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Synod.Simulation.Tests;
 
 /// <summary>Whole nodes with transactions, relayed messages, metrics and logs.</summary>
+[Trait("Category", "Slow")]
 public sealed class ServiceWorldTests(ITestOutputHelper output)
 {
     [Fact]

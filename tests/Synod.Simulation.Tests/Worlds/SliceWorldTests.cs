@@ -7,6 +7,7 @@ namespace Synod.Simulation.Tests;
 public sealed class SliceWorldTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Reads_in_slices_show_nothing_wrong() => TestSeeds.RunBatch(ApiWorlds.Slices, output);
 
     [Theory]

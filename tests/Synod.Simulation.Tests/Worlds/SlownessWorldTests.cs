@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Synod.Simulation.Tests;
 
 /// <summary>Whole nodes whose disks, actors and lanes are slow, and whose clocks are wrong.</summary>
+[Trait("Category", "Slow")]
 public sealed class SlownessWorldTests(ITestOutputHelper output)
 {
     [Fact]

@@ -32,9 +32,9 @@ internal static class TestSeeds
             : otherwise;
 
     /// <summary>Fails if a seed of the batch shows a violation, or if the batch misses a situation.</summary>
-    public static void RunBatch(WorldKind kind, ITestOutputHelper output)
+    public static void RunBatch(WorldKind kind, ITestOutputHelper output, SeedRange? part = null)
     {
-        var seeds = FromEnvironment(kind.Batch);
+        var seeds = FromEnvironment(part ?? kind.Batch);
         var trace = seeds.Count == 1 ? Environment.GetEnvironmentVariable("SYNOD_TRACE") : null;
         var batch = Batch.Run(kind, seeds, (int)Number("SYNOD_LENGTH", 1), trace);
         foreach (var situation in batch.Tally.Situations)

@@ -8,6 +8,7 @@ namespace Synod.Simulation.Tests;
 public sealed class TreeWorldTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Trees_show_nothing_wrong() => TestSeeds.RunBatch(ApiWorlds.Tree, output);
 
     /// <summary>The seed decides whether the member takes the ping before it hears of the session's end.</summary>

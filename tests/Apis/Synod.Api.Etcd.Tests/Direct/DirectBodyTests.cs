@@ -17,6 +17,7 @@ public sealed class DirectBodyTests
     private static readonly int[] s_valueBytes = [1, 10, 10, 3_000, 16_400, 300_000];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Watches_get_all_events_in_order_within_random_windows()
     {
         await using var api = await RunningApi.OpenAsync();

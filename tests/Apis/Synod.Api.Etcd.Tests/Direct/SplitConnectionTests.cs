@@ -15,6 +15,7 @@ public sealed class SplitConnectionTests
     private static readonly int[] s_valueBytes = [0, 10, 16_400, 100_000];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Random_calls_of_both_kinds_get_their_answers_within_the_windows()
     {
         await using var api = await RunningApi.OpenAsync();

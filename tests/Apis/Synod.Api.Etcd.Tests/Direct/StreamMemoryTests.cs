@@ -43,6 +43,7 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(DirectType)]
     [InlineData(KestrelType)]
     [Checklist("30")]

@@ -243,6 +243,7 @@ public sealed class CallTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Each_of_many_concurrent_calls_gets_its_own_response()
     {
         const int Calls = 500;

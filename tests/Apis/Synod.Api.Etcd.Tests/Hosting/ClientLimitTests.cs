@@ -14,6 +14,7 @@ public sealed class ClientLimitTests
     private const string LockPath = "/v3lockpb.Lock/Lock";
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task More_than_a_thousand_waiting_locks_on_a_connection_do_not_delay_the_unlock()
     {
         const int Waiting = 1_100;

@@ -39,6 +39,7 @@ public sealed class CodecTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Both_readers_refuse_malformed_bytes_or_read_the_same_message(int seed)
     {

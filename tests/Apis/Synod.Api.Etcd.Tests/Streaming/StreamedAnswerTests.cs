@@ -138,6 +138,7 @@ public sealed class StreamedAnswerTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -192,6 +193,7 @@ public sealed class StreamedAnswerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_range_of_very_many_keys_waits_until_its_list_of_versions_has_room()
     {
         const int Many = 140_000; // Their list takes most of the budget.

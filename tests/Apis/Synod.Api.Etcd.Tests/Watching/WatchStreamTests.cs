@@ -188,6 +188,7 @@ public sealed class WatchStreamTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_pauses_reading_loses_no_events()
     {
         await using var api = await RunningApi.OpenAsync(() => SmallBacklog);

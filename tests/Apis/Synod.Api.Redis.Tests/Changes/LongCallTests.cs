@@ -25,6 +25,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Many_large_sets_can_be_combined()
     {
         using var client = new RespClient(_server.Port);

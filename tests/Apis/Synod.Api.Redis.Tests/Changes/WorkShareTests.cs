@@ -65,6 +65,7 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         true, ["SADD", "#", LongName], [.. ForKeys("slow", 1, SlowScan), .. ForKeys("k", 20, "SET # v")]).Steps);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(8)]
     [InlineData(2)]
     public void The_parts_of_a_transaction_have_one_budget_together(int slowKeys)

@@ -122,6 +122,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_short_command_cannot_cause_an_endless_answer()
     {
         using var client = new RespClient(server.Port);
@@ -161,6 +162,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Answers_of_a_long_pipeline_of_large_reads_arrive_with_little_memory()
     {
         using var client = new RespClient(server.Port);
@@ -177,6 +179,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_client_can_send_a_long_pipeline_before_it_reads()
     {
         const int Pairs = 600; // Neither commands nor answers fit in the buffers of the sockets.
@@ -196,6 +199,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_pipeline_of_commands_that_run_alone_pauses_while_the_client_does_not_read()
     {
         const int Scans = 200; // Their answers do not fit in the buffers of the sockets.

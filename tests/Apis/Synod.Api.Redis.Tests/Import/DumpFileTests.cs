@@ -85,6 +85,7 @@ public sealed class DumpFileTests : IDisposable
 
     /// <summary>The allocated memory stands for the time, which depends on the machine.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("ZADD k # m#|ZADD k -1 old|ZREMRANGEBYSCORE k -inf (0|ZINCRBY k 1 m#|PEXPIREAT k 4000000000000 GT")]
     [InlineData("ZADD k # m# # n#|ZPOPMIN k|ZADD k -1 old|ZREMRANGEBYRANK k 0 0")]
     [InlineData("HSET k f# v|HINCRBY k n 1|HDEL k none")]

@@ -103,6 +103,7 @@ public sealed class RelayTests
 
     /// <summary>A node with a majority stands for a subscriber that connects just before each message.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3)]
     [InlineData(5)]
     public void Under_random_faults_each_acknowledged_message_arrives_or_a_miss_follows(int count)

@@ -13,6 +13,7 @@ public sealed class ScriptLimitTests
     private readonly Edit _edit = new();
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("string.find(string.rep('a', 160), '.-.-.-.-x')")]
     [InlineData("string.gsub(('a'):rep(1e5), 'a*b', '')")]
     [InlineData("local p = '[' .. ('b'):rep(1e5) .. ']' while true do ('a'):find(p) end")]
@@ -32,6 +33,7 @@ public sealed class ScriptLimitTests
         Assert.Equal("-" + WorkBudget.Exceeded + Line, _edit.Evaluate($"pcall(function() {script} end)"));
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = s:rep(1) end")]
     [InlineData("local s = ('x'):rep(1e6) local t = {} for i = 1, 20 do t[i] = (s .. i):gmatch('.') end")]
     [InlineData("local s, f = ('x'):rep(1e6) for i = 1, 20 do local u = {f, s:rep(1)} f = function() return u end end")]
@@ -87,6 +89,7 @@ public sealed class ScriptLimitTests
 
     /// <summary>The release 0.2.0 runs about so many rounds within its limit.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(2000, "s = s:sub(1, 1e5) .. 'x' .. s:sub(1e5 + 2)")]
     [InlineData(2000, "local at = i * 7919 % 199999 + 1 s = s:sub(1, at - 1) .. 'x' .. s:sub(at + 1)")]
     [InlineData(1500, "s = s:sub(1, i * 97) .. 'x' .. s:sub(i * 97 + 2) assert(s:find('x', 1, true) == 98)")]
@@ -114,6 +117,7 @@ public sealed class ScriptLimitTests
 
     /// <summary>The release also ends a script after 2,000,000 instructions, on a machine of any speed.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1_000_000, "t[i] = i")]
     [InlineData(1_000_000, "t[key] = i")]
     [InlineData(600_000, "t[i] = 'word'")]

@@ -38,6 +38,7 @@ public sealed class ScriptTests(RedisUnderTest server) : IClassFixture<RedisUnde
 
     [Checklist("43")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("while true do end")]
     [InlineData("while true do pcall(function() while true do end end) end")]
     [InlineData("table.sort({3, 2, 1}, function() while true do end end)")]

@@ -35,6 +35,7 @@ public class KeyIndexTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -73,6 +74,7 @@ public class KeyIndexTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Deep_trees_of_very_similar_keys_stay_in_order()
     {
         string common = new('p', 300);

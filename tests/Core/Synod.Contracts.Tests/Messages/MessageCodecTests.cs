@@ -170,6 +170,7 @@ public sealed class MessageCodecTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_and_mutated_packets_are_taken_or_refused_and_nothing_else()
     {
         var random = new Random(20);

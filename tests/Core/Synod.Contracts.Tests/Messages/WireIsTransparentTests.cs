@@ -127,6 +127,7 @@ public sealed class WireIsTransparentTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Encoded_messages_have_the_same_effect_as_the_messages_themselves()
     {
         var mattered = new Dictionary<MessageKind, int>();

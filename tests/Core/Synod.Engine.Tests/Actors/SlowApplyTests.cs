@@ -19,6 +19,7 @@ public sealed class SlowApplyTests
 
     [Checklist("30")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void What_is_decided_and_not_applied_is_bounded_by_bytes() =>
         HoldAndRelease(
             new WholeNode(options => options with { UnappliedBytesMax = UnappliedMax * LargeBytes }), LargeBytes);

@@ -13,6 +13,7 @@ public sealed class StalledDiskTests
 
     [Checklist("30")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void Data_waits_for_a_stalled_disk_and_the_control_lane_does_not()
     {
         var world = new WholeNode();
@@ -53,6 +54,7 @@ public sealed class StalledDiskTests
 
     [Checklist("30")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void Commands_that_wait_are_bounded_by_their_bytes_and_more_are_refused_as_not_done()
     {
         var world = new WholeNode(options => options with { OutstandingBytesMax = 8 * LargeBytes });

@@ -93,6 +93,7 @@ public sealed class SavedSnapshotTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Whatever_bytes_of_an_etcd_snapshot_are_wrong_it_is_refused_or_gives_a_whole_state()
     {
         byte[][] files = [.. Enumerable.Range(0, 10).Select(seed => Write(Applied(seed, 100)))];

@@ -17,6 +17,7 @@ public sealed class RollCallTests
     private static readonly NodeId Self = new(1);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

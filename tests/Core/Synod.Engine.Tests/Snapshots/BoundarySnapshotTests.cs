@@ -15,6 +15,7 @@ public sealed class BoundarySnapshotTests
         ulong.MaxValue];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void No_number_in_a_snapshot_with_right_checksums_makes_the_installer_throw()
     {
         var random = new Random(1);

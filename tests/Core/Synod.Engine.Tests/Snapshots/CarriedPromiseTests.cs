@@ -32,6 +32,7 @@ public sealed class CarriedPromiseTests
 
     [Checklist("6")]
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Every_durable_promise_is_found_after_a_crash_at_any_time(int seed)
     {

@@ -21,6 +21,7 @@ public sealed class ValueFileTests
     private static readonly byte[] All = [0];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void Random_commands_and_restarts_give_the_outcomes_of_a_store_in_memory(int seed)

@@ -12,6 +12,7 @@ public sealed class ManyWatchersTests
     public ManyWatchersTests() => _hub = new WatchHub(new WatchLimits(), _driver.Store);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(20_000, 1, 1, 8_000)]
     [InlineData(200, 5_000, 1, 2 * WatchHub.StepsPerTurnMax)]
     [InlineData(2_000, 1, 400, 2 * WatchHub.StepsPerTurnMax)]

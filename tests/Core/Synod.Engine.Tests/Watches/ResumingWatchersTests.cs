@@ -9,6 +9,7 @@ public sealed class ResumingWatchersTests
     private readonly StoreDriver _driver = new();
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void Ten_times_the_events_of_other_keys_take_no_further_turn(bool watchesPrefixes)
@@ -56,6 +57,7 @@ public sealed class ResumingWatchersTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -12,6 +12,7 @@ public sealed class WatchHubAgainstModelTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 60)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void No_gap_and_no_repetition_over_random_interleavings(int seed)
     {

@@ -6,6 +6,7 @@ namespace Synod.Paxos.Tests.Multi;
 /// One faulty peer that sends valid frames: every kind of message, with boundary numbers in every field, in every state
 /// of a replica.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class BoundaryNumberTests
 {
     private const int DrawsPerKind = 400;

@@ -174,6 +174,7 @@ public sealed class LeadershipTests
 
     [Checklist("31")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_leader_with_a_stalled_disk_stays_while_the_others_choose()
     {
         var cluster = Led(3, out var leader);

@@ -22,6 +22,7 @@ public sealed class RandomRegisterTests
 
     [Checklist("17", "19", "35")]
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Quorums))]
     public void Both_implementations_agree_and_the_chosen_values_form_one_chain(string quorums)
     {

@@ -62,6 +62,7 @@ public sealed class BoltFileTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Reading_a_damaged_file_returns_ordered_elements_or_a_reason()
     {
         var refused = 0;

@@ -77,6 +77,7 @@ public sealed class HttpHostTests : IAsyncLifetime
     /// have their own.
     /// </summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Many_hosts_of_a_process_start_and_stop_at_the_same_time()
     {
         var rounds = Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>

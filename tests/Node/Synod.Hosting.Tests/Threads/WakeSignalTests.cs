@@ -39,6 +39,7 @@ public sealed class WakeSignalTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Kinds))]
     public async Task What_was_written_before_a_signal_is_seen_after_the_wait(string kind)
     {

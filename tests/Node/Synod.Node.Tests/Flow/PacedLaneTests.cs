@@ -44,6 +44,7 @@ public sealed class PacedLaneTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(PeerLane.Bulk, 10, 40, 80)]
     [InlineData(PeerLane.Bulk, 20, 150, 120)]
     [InlineData(PeerLane.Data, 10, 40, 200)]

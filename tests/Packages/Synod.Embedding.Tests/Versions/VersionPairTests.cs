@@ -9,6 +9,7 @@ namespace Synod.Embedding.Tests.Versions;
 /// If the only conflict is a new member of an enum, only a row with that member may fail.
 /// A row of the release 0.3.0 keeps its values too, and a shape of that release fits its unchanged type.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed partial class VersionPairTests(ITestOutputHelper output)
 {
     private readonly List<string> _violations = [];
@@ -72,7 +73,6 @@ public sealed partial class VersionPairTests(ITestOutputHelper output)
 
     /// <summary>Each single seed has found a defect.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
     public void More_random_pairs_of_versions_keep_the_rule() =>
         Run([.. Enumerable.Range(81, 220), 509, 641, 738, 920, 970, 1160, 1293, 1315]);
 

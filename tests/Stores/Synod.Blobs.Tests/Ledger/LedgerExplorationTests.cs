@@ -4,6 +4,7 @@ namespace Synod.Blobs.Tests;
 public sealed class LedgerExplorationTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_status_is_true_during_an_upload_with_one_crash_or_lost_disk() =>
         Assert.Null(FindViolation(LedgerWorld.Settled(LedgerBug.None, faults: 1) with { HasMove = false }));
 

@@ -47,6 +47,7 @@ public sealed class CatchUpTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false, 22)]
     [InlineData(true, 170)]
     public void Long_values_behind_short_ones_do_not_move_all_at_once(bool changesMembers, int atOnceMax)
@@ -178,6 +179,7 @@ public sealed class CatchUpTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_cost_of_a_pass_follows_the_difference_and_not_the_store()
     {
         var (small, large) = (CostOfPass(keys: 2_000, missed: 10), CostOfPass(keys: 32_000, missed: 10));
@@ -187,6 +189,7 @@ public sealed class CatchUpTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3, 0)]
     [InlineData(5, 0)]
     [InlineData(3, 10_000)] // An answer has room for only a part of the ranges.

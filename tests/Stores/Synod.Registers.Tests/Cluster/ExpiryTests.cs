@@ -98,6 +98,7 @@ public sealed class ExpiryTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(0)]
     [InlineData(3)]
     public void The_time_to_live_goes_on_when_all_nodes_restart(int secondsDown)

@@ -20,6 +20,7 @@ public sealed class LongTransactionTests
     private readonly Dictionary<(NodeId, Instant), int> _sent = [];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true, "delete", null)]
     [InlineData(true, "big 9000", 9000)]
     [InlineData(false, "big 10000", 10_000)]

@@ -137,6 +137,7 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Refused_changes_of_long_keys_keep_little_memory()
     {
         Limit(1, 2, 3);

@@ -29,6 +29,7 @@ public sealed class MixedHistoryTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Counts_and_values_are_right_after_each_step(int seed)
     {

@@ -9,6 +9,7 @@ public sealed class RescanTests
 
     /// <summary>After a long pause another node has begun. It stops after its first page of 1,024 keys.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(600, 0)]
     [InlineData(1500, 1024)]
     public void The_other_nodes_leave_the_rescan_to_a_preferred_node_that_is_late(int pause, int examinedByOthers)

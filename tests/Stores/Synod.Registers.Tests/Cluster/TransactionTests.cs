@@ -20,6 +20,7 @@ public sealed class TransactionTests
 
     [Checklist("25")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true, 1000)]
     [InlineData(false, 1000)]
     [InlineData(true, 5)]
@@ -49,6 +50,7 @@ public sealed class TransactionTests
 
     [Checklist("30")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public void A_node_ends_a_transaction_of_many_keys_once_and_leaves_no_list(bool commits)
@@ -121,6 +123,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_transaction_with_many_keys_may_take_longer_than_one_request()
     {
         _cluster = new TestCluster(3, Options with { RequestTimeout = TimeSpan.FromMilliseconds(100) });

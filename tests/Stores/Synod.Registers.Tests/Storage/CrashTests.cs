@@ -37,6 +37,7 @@ public class CrashTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(11)]
     [InlineData(12)]
     public void Registers_survive_many_crashes(int seed)

@@ -10,6 +10,7 @@ namespace Synod.Registers.Tests.Storage;
 public sealed class DigestTreeTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void Digests_and_lists_depend_only_on_the_keys_and_their_accepted_ballots(int seed)

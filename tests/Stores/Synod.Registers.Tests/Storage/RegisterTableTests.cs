@@ -69,6 +69,7 @@ public class RegisterTableTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_small_register_needs_so_little_memory_that_ten_million_fit_into_4_GB()
     {
         const int Registers = 500_000;
