@@ -11,7 +11,7 @@ Stryker.NET makes the mutants, and compiles them into copies of the assemblies. 
 and notes the mutants that it reaches. A mutant then gets these tests, until one fails or its budget is used up.
 All times are processor time. An interrupted run continues from its files in artifacts/mutants.
 
-A survivor fails the run. Write a test that kills it, or give the reason why it is harmless in eng/bugs/mutants/harmless.txt.
+A survivor fails the run. Write a test that kills it, or say why it is harmless in eng/bugs/mutants/harmless.txt.
 """
 import argparse
 import collections

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Prints THIRD-PARTY.txt of the downloads: the libraries of the server's last restore, and the texts of their licenses.
 
-A package names its license, but seldom has the text. The standard texts are in eng/release/licenses. A library with another
-license stops the release, so that someone reads that license first.
+A package names its license, but seldom has the text. The standard texts are in eng/release/licenses. A library with
+another license stops the release, so that someone reads that license first.
 """
 import json
 import pathlib
@@ -59,7 +59,7 @@ def text() -> str:
     lines = ["Synod contains these libraries. The texts of their licenses follow the list."]
     for library in shipped:
         if library.license not in TEXTS:
-            sys.exit(f"{library.name} has the license {library.license}. Read it, and add its text to eng/release/licenses.")
+            sys.exit(f"{library.name} has the license {library.license}. Read it, and add it to eng/release/licenses.")
         lines += ["", library.name, f"  {library.copyright}", f"  License: {library.license}"]
     for name in sorted({library.license for library in shipped}):
         lines += ["", RULE, f"License {name}", RULE, "", TEXTS[name].read_text(encoding="utf-8").strip("\n")]

@@ -3,7 +3,7 @@
 
 Each runtime identifier gets an archive that needs no .NET, and those of Linux with glibc also a Debian package.
 The target "nuget" is all packages. The libraries are compiled once for all targets. SHA256SUMS lists all files.
-See docs/decisions/0078.
+See docs/decisions/0029.
 """
 import argparse
 import email.utils

@@ -4,11 +4,14 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 
-/// <summary>Runs the examples of docs/protocols/recipes-in-python-and-the-shell.md while processes and servers die.</summary>
+/// <summary>
+/// Runs the examples of docs/protocols/recipes-in-python-and-the-shell.md while processes and servers die.
+/// </summary>
 public sealed partial class RecipeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly Dictionary<string, string> Examples = Example()
-        .Matches(File.ReadAllText(Path.Combine(SynodExecutable.Root, "docs/protocols/recipes-in-python-and-the-shell.md")))
+        .Matches(File.ReadAllText(
+            Path.Combine(SynodExecutable.Root, "docs/protocols/recipes-in-python-and-the-shell.md")))
         .ToDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value);
 
     private readonly string _sockets = Directory.CreateTempSubdirectory("synod-recipes-").FullName;

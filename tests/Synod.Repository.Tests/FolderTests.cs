@@ -37,7 +37,7 @@ public sealed partial class FolderTests
         Assert.Empty(found);
     }
 
-    /// <summary>These parts would be in other projects if their types were not released (decision 0097).</summary>
+    /// <summary>These parts would be in other projects if their types were not released (decision 0013).</summary>
     [Theory]
     [InlineData("Core/Synod.Contracts", "Typed", "Typed")]
     [InlineData("Core/Synod.Engine", "Discovery", "Discovery")]

@@ -83,7 +83,7 @@ public sealed class JwtTests : IDisposable
         Assert.Null(Read($"sign-method=HS256,priv-key={FileOf(Secret)}")
             .Verify(Foreign("HS256", """{"username":"alice","revision":2}""") + ending, _store.Access));
 
-    /// <summary>Microsoft's library refuses these. See decision 0077.</summary>
+    /// <summary>Microsoft's library refuses these. See decision 0017.</summary>
     [Theory]
     [InlineData("""{"username":"alice","revision":2,"jti":17,"iss":17}""")]
     [InlineData("""{"username":"alice","revision":2,"iat":"2026-01-01T00:00:00Z"}""")]

@@ -19,8 +19,8 @@ namespace Synod.Api.ZeroMq;
 
 /// <summary>
 /// Serves the key-value store to ZeroMQ clients: requests to REQ and DEALER sockets, and updates to SUB sockets, all on
-/// the same address. The protocol is in <c>docs/protocols/zeromq-clients.md</c>. Add the API to an <see cref="HttpHost"/>, which
-/// listens for it. It implements ZMTP 3.0 itself and does not need libzmq.
+/// the same address. The protocol is in <c>docs/protocols/zeromq-clients.md</c>. Add the API to an
+/// <see cref="HttpHost"/>, which listens for it. It implements ZMTP 3.0 itself and does not need libzmq.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ZeroMqApi : IConnectionApi

@@ -1,6 +1,6 @@
 namespace Synod.Contracts;
 
-/// <summary>A state machine whose commands can take long. See docs/decisions/0080.</summary>
+/// <summary>A state machine whose commands can take long. See docs/decisions/0076.</summary>
 internal interface IPausingStateMachine
 {
     CommandPauses Pauses { get; }

@@ -146,7 +146,8 @@ public sealed record NodeHostOptions
 
     /// <summary>
     /// Whether a thread that has received a packet or a request may run the core's turn under light load. Packets
-    /// arrive on the runtime's thread for socket events, so the loggers must never block. See docs/internals/threads.md.
+    /// arrive on the runtime's thread for socket events, so the loggers must never block. See
+    /// docs/internals/threads.md.
     /// </summary>
     public bool TurnsInline { get; init; }
 

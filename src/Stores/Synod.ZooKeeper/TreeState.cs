@@ -9,7 +9,7 @@ using Synod.ZooKeeper.Tree;
 
 namespace Synod.ZooKeeper;
 
-/// <summary>The replicated state: nodes, sessions and the last zxid. See decisions 0054 and 0055.</summary>
+/// <summary>The replicated state: nodes, sessions and the last zxid. See decisions 0054 and 0008.</summary>
 internal sealed class TreeState : IStateMachine, INumberedState, IPausingStateMachine
 {
     /// <summary>The name of the group, and the key whose permissions count for the tree.</summary>

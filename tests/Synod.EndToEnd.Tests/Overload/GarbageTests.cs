@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Overload;
 
-/// <summary>At the limit of the heap, an allocation can fail although most of it is garbage (decision 0070).</summary>
+/// <summary>At the limit of the heap, an allocation can fail although most of it is garbage (decision 0025).</summary>
 public sealed class GarbageTests(ITestOutputHelper output)
 {
     private const int HeapBytes = 256 << 20;

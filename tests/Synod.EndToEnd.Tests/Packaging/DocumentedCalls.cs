@@ -1,6 +1,8 @@
 namespace Synod.EndToEnd.Tests.Packaging;
 
-/// <summary>Source code that makes the calls of docs/dotnet/hosting-synod-in-dotnet.md and docs/dotnet/typed-state.md.</summary>
+/// <summary>
+/// Source code that makes the calls of docs/dotnet/hosting-synod-in-dotnet.md and docs/dotnet/typed-state.md.
+/// </summary>
 internal static class DocumentedCalls
 {
     /// <summary>What its route answers.</summary>

@@ -5,8 +5,8 @@ using Synod.Simulation.Worlds;
 namespace Synod.Simulation.Tests;
 
 /// <summary>
-/// The ways in which sockets of ZeroMQ lose messages (docs/protocols/zeromq-clients.md), many times in a row under load. The transport
-/// reports such a loss as a broken connection; here also the case in which it goes unnoticed.
+/// The ways in which sockets of ZeroMQ lose messages (docs/protocols/zeromq-clients.md), many times in a row under
+/// load. The transport reports such a loss as a broken connection; here also the case in which it goes unnoticed.
 /// </summary>
 public sealed class SocketLossTests
 {

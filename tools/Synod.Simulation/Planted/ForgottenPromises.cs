@@ -7,7 +7,7 @@ using static Synod.Simulation.Planted.PrivateFields;
 
 namespace Synod.Simulation.Planted;
 
-/// <summary>Breaks the rule of decision 0026 in the private state of real nodes.</summary>
+/// <summary>Breaks the rule of decision 0010 in the private state of real nodes.</summary>
 internal static class ForgottenPromises
 {
     private static readonly TimeSpan RestartEvery = TimeSpan.FromMilliseconds(50);

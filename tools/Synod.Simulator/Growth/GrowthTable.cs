@@ -1,6 +1,8 @@
 namespace Synod.Simulator.Growth;
 
-/// <summary>The table of one suite in <c>tests/Synod.Simulator.Tests/growth.md</c>. Each row has one word for each column.</summary>
+/// <summary>
+/// The table of one suite in <c>tests/Synod.Simulator.Tests/growth.md</c>. Each row has one word for each column.
+/// </summary>
 internal sealed record GrowthTable(string[] Columns, Dictionary<string, string[]> Rows)
 {
     public static GrowthTable Read(string page, string suite)

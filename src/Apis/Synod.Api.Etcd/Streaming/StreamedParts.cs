@@ -8,7 +8,7 @@ namespace Synod.Api.Etcd.Streaming;
 
 /// <summary>
 /// The parts of an answer that its buffer lacks, because they stay in the store. A key takes four bytes here, and an
-/// event none. See decision 0047.
+/// event none. See decision 0034.
 /// </summary>
 internal sealed class StreamedParts(VersionHold hold, AnswerBudget budget)
 {

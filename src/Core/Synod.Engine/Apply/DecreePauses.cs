@@ -2,7 +2,7 @@ using Synod.Contracts;
 
 namespace Synod.Engine.Apply;
 
-/// <summary>Lets the decree that is being applied pause for reads, if its state machine can (decision 0080).</summary>
+/// <summary>Lets the decree that is being applied pause for reads, if its state machine can (decision 0076).</summary>
 internal sealed class DecreePauses
 {
     private readonly NodeOptions _options;

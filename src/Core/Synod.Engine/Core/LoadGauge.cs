@@ -3,7 +3,9 @@ using Synod.Paxos;
 
 namespace Synod.Engine.Core;
 
-/// <summary>Predicts from the recent turns of the core whether the next one is short. See docs/internals/threads.md.</summary>
+/// <summary>
+/// Predicts from the recent turns of the core whether the next one is short. See docs/internals/threads.md.
+/// </summary>
 internal sealed class LoadGauge
 {
     private Instant _lightFrom;

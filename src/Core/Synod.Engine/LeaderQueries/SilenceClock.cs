@@ -4,7 +4,7 @@ namespace Synod.Engine.LeaderQueries;
 
 /// <summary>
 /// The clock on which every member counts the silence of leases or sessions. It also decides when the leader records
-/// its counts in the log, for the members that may succeed it. It runs on the apply actor. See docs/decisions/0067.
+/// its counts in the log, for the members that may succeed it. It runs on the apply actor. See docs/decisions/0008.
 /// </summary>
 internal sealed class SilenceClock(IServiceHost host)
 {

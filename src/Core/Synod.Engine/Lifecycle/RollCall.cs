@@ -6,7 +6,8 @@ namespace Synod.Engine.Lifecycle;
 
 /// <summary>
 /// Decides which members a starting node asks whether its directory went back in time. Its own list is as old as the
-/// directory, so it follows the newest list in the answers. See docs/internals/algorithms/founding-and-directories-that-went-back-in-time.md.
+/// directory, so it follows the newest list in the answers. See
+/// docs/internals/algorithms/founding-and-directories-that-went-back-in-time.md.
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="directory">The identity of its data directory.</param>

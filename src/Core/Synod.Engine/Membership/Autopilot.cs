@@ -4,7 +4,7 @@ namespace Synod.Engine.Membership;
 
 /// <summary>
 /// Decides who votes in a cluster whose instances come and go. It gives a vote before it takes one. See
-/// docs/decisions/0042 and 0066.
+/// docs/decisions/0042.
 /// </summary>
 internal static class Autopilot
 {

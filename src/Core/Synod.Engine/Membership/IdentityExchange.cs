@@ -30,7 +30,8 @@ internal enum ExchangeVerdict
 
 /// <summary>
 /// Decides when a founder may vote: after every founder has stored the same list of identities, and has said so. It is
-/// pure, and founders are known by their places. See docs/internals/algorithms/founding-and-directories-that-went-back-in-time.md.
+/// pure, and founders are known by their places. See
+/// docs/internals/algorithms/founding-and-directories-that-went-back-in-time.md.
 /// </summary>
 /// <param name="count">The number of founders.</param>
 /// <param name="self">The place of this founder.</param>

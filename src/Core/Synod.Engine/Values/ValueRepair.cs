@@ -7,7 +7,7 @@ namespace Synod.Engine.Values;
 
 /// <summary>
 /// Fetches damaged values from the peers, and answers their requests. It runs on the apply actor. It asks for one piece
-/// at a time: at first all peers, and then the one that has answered. See decision 0064.
+/// at a time: at first all peers, and then the one that has answered. See decision 0049.
 /// </summary>
 internal sealed class ValueRepair(NodeContext node)
 {

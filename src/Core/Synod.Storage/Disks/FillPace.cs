@@ -2,7 +2,7 @@ namespace Synod.Storage.Disks;
 
 /// <summary>
 /// Spreads the zeros of a new segment over the time in which the journal fills the current one. At full speed they
-/// would occupy the disk, and each sync of the journal would wait behind them. See docs/decisions/0030.
+/// would occupy the disk, and each sync of the journal would wait behind them. See docs/decisions/0027.
 /// </summary>
 internal static class FillPace
 {

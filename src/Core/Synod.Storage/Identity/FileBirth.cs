@@ -14,7 +14,7 @@ internal interface IFileBirths
 
 /// <summary>
 /// Tells a file from its copy by something that it gets at its creation, and that no copying tool can set. Each system
-/// has another such thing. See docs/decisions/0068.
+/// has another such thing. See docs/decisions/0041.
 /// </summary>
 internal static partial class FileBirth
 {

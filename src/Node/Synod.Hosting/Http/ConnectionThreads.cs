@@ -12,7 +12,8 @@ namespace Synod.Hosting.Http;
 /// <summary>
 /// Chooses the threads of one connection. Short requests run <em>inline</em>: the thread for socket events parses them,
 /// and the actor that ends them sends their answers. Both threads serve all connections, so any other work moves to the
-/// thread pool first. An API only reports its work; the <see cref="ThreadPolicy"/> decides. See docs/internals/threads.md.
+/// thread pool first. An API only reports its work; the <see cref="ThreadPolicy"/> decides. See
+/// docs/internals/threads.md.
 /// </summary>
 /// <param name="connection">The connection.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -5,7 +5,7 @@ namespace Synod.Hosting.Limits;
 /// <summary>
 /// An array that is never used, and makes full collections rarer in a server with ample memory. The runtime collects
 /// the large object heap when it has grown by a third. Received packets pass through that heap, and little stays there.
-/// So without the array, every few megabytes of traffic would start a full collection. See docs/decisions/0070.
+/// So without the array, every few megabytes of traffic would start a full collection. See docs/decisions/0025.
 /// </summary>
 internal static class HeapBallast
 {

@@ -27,8 +27,8 @@ internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
     public override string Version => ProductVersion.Text;
 
     /// <summary>
-    /// Lets an actor read its clients between its turns (docs/internals/threads.md). It is null without such an actor, and on
-    /// unsupported systems. The actor disposes it.
+    /// Lets an actor read its clients between its turns (docs/internals/threads.md). It is null without such an actor,
+    /// and on unsupported systems. The actor disposes it.
     /// </summary>
     public SocketPoller? Poller { get; private set; }
 

@@ -35,7 +35,7 @@ internal sealed class GcPauses : EventListener
     /// <summary>The longest pause since the start.</summary>
     public TimeSpan Longest => new(Volatile.Read(ref _longestTicks));
 
-    /// <summary>The collections that began because the heap had reached its limit. See decision 0070.</summary>
+    /// <summary>The collections that began because the heap had reached its limit. See decision 0025.</summary>
     public long AtLimit => Volatile.Read(ref _atLimit);
 
     /// <inheritdoc/>

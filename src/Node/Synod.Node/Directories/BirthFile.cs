@@ -8,7 +8,7 @@ namespace Synod.Node.Directories;
 
 /// <summary>
 /// Recognizes a data directory that was copied. The file has a line with its own <see cref="FileBirth"/>, and one with
-/// that of a file of each store. A copy has the old lines in new files. See docs/decisions/0068.
+/// that of a file of each store. A copy has the old lines in new files. See docs/decisions/0041.
 /// </summary>
 /// <param name="files">The file system.</param>
 /// <param name="root">The data directory.</param>

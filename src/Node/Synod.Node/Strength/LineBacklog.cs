@@ -7,7 +7,7 @@ namespace Synod.Node.Strength;
 
 /// <summary>
 /// Reports the copies of a member as incomplete while the writes of a voter wait for the line to it. If another member
-/// stopped now, all writes would wait for that line (decision 0081). The member stays ready, because it still serves.
+/// stopped now, all writes would wait for that line (decision 0069). The member stays ready, because it still serves.
 /// </summary>
 internal static class LineBacklog
 {

@@ -2,7 +2,7 @@ namespace Synod.Client.Leases;
 
 /// <summary>
 /// The moment from which the servers may count a lease. The monotonic clock stands still while the machine sleeps, and
-/// the wall clock can be set back. So the clock that has advanced further counts. See docs/decisions/0079.
+/// the wall clock can be set back. So the clock that has advanced further counts. See docs/decisions/0008.
 /// </summary>
 internal sealed class LeaseStart(TimeProvider time)
 {

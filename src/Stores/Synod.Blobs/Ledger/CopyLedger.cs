@@ -5,7 +5,8 @@ namespace Synod.Blobs.Ledger;
 
 /// <summary>
 /// What the cluster knows about the copies of its chunks, with the pure rules that change it. It lies in one register,
-/// and <see cref="Tolerance"/> computes the status from it. docs/internals/algorithms/placement-of-chunks.md has the argument.
+/// and <see cref="Tolerance"/> computes the status from it. docs/internals/algorithms/placement-of-chunks.md has the
+/// argument.
 /// </summary>
 /// <remarks>
 /// A version is <i>settled</i> when each of its readers has read it, or has lost the lease on the earlier versions.

@@ -5,7 +5,7 @@ using Synod.Paxos;
 namespace Synod.Blobs.Maintenance;
 
 /// <summary>
-/// Compares the clocks of the voters, so that one wrong clock lets nothing expire early (decision 0057). A clock that
+/// Compares the clocks of the voters, so that one wrong clock lets nothing expire early (decision 0056). A clock that
 /// is ahead would end objects too soon, and one that is behind would give new objects an old time.
 /// </summary>
 internal sealed class ClusterClock(BlobNode node)

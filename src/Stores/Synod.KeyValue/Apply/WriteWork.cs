@@ -6,7 +6,7 @@ namespace Synod.KeyValue.Apply;
 
 /// <summary>
 /// The parts of a write that <see cref="StoreWork"/> leaves free, in the same steps. Only a node that refuses long
-/// writes counts them. Both branches of a transaction count. See docs/decisions/0083.
+/// writes counts them. Both branches of a transaction count. See docs/decisions/0076.
 /// </summary>
 internal ref struct WriteWork
 {

@@ -12,7 +12,7 @@ namespace Synod.KeyValue.Leases;
 /// remaining time (<see cref="CommandKind.LeaseCheckpoint"/>). A renewal of such a lease first has to clear the
 /// record. So every member can count the recorded time down. A new leader cannot know which of the other leases are
 /// silent. It gives them a grace of half their time, in which a renewal waits for no write. It records the rest of the
-/// grace, so that further changes of leader do not extend it. See docs/decisions/0067.
+/// grace, so that further changes of leader do not extend it. See docs/decisions/0008.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseSchedule

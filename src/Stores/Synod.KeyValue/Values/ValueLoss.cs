@@ -11,7 +11,7 @@ namespace Synod.KeyValue.Values;
 
 /// <summary>
 /// Removes the values that no member has any more, one command at a time: it deletes the key, and then compacts the
-/// history up to that deletion. Until then, ranges, backups and the snapshots for new members fail. See decision 0064.
+/// history up to that deletion. Until then, ranges, backups and the snapshots for new members fail. See decision 0049.
 /// </summary>
 /// <param name="submit">Submits a command.</param>
 /// <param name="report">Gets a line for the log for each value.</param>

@@ -113,7 +113,7 @@ internal sealed class EventLog(VersionTable versions)
         {
             Arrays++;
         }
-        Chunk(End) = _spare ?? GC.AllocateUninitializedArray<uint>(ChunkLength, pinned: Arrays > 1); // Decision 0024.
+        Chunk(End) = _spare ?? GC.AllocateUninitializedArray<uint>(ChunkLength, pinned: Arrays > 1); // Decision 0025.
         _spare = null;
     }
 

@@ -2,7 +2,7 @@ using Synod.Objects.Storage;
 
 namespace Synod.Objects.Transactions;
 
-/// <summary>The limits of a server that refuses long writes. Both together take 200 ms. See decision 0083.</summary>
+/// <summary>The limits of a server that refuses long writes. Both together take 200 ms. See decision 0076.</summary>
 internal static class LongTransactions
 {
     public const int ObjectsMax = 12_000;

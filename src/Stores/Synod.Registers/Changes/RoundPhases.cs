@@ -8,7 +8,7 @@ namespace Synod.Registers.Changes;
 
 /// <summary>
 /// Takes a round through its phases: phase 1, unless its ballot is prepared, then phase 2. With three connected
-/// voters, one message usually carries both phases (decision 0037).
+/// voters, one message usually carries both phases (decision 0010).
 /// </summary>
 internal sealed class RoundPhases(
     RegisterContext context, RoundTable table, ChangeApplication application, ChangeForwarding forwarding,

@@ -24,7 +24,7 @@ internal sealed class BallotSource(BallotCounter counter, RecordOutbox records, 
         return ballot;
     }
 
-    /// <summary>Raises the mark to a ballot that this node promises. See docs/decisions/0026.</summary>
+    /// <summary>Raises the mark to a ballot that this node promises. See docs/decisions/0010.</summary>
     public void Cover(Ballot promised)
     {
         counter.Cover(promised);

@@ -7,7 +7,7 @@ namespace Synod.Registers.Expiry;
 
 /// <summary>
 /// Raises this node's counts of times to live to those of one other member. A count is too low after a restart or a
-/// stop of the clock, and when the node has got the value late. See docs/decisions/0063.
+/// stop of the clock, and when the node has got the value late. See docs/decisions/0038.
 /// </summary>
 /// <remarks>
 /// For all keys, it asks for the peer's <see cref="AgeRuns"/>. Single keys follow in batches. A batch is one question

@@ -3,7 +3,7 @@ using Synod.ZooKeeper.Tree;
 
 namespace Synod.ZooKeeper.Clients;
 
-/// <summary>The limits of a member that refuses long writes. Each equals about 100 ms. See decision 0083.</summary>
+/// <summary>The limits of a member that refuses long writes. Each equals about 100 ms. See decision 0076.</summary>
 internal static class LongWrites
 {
     /// <summary>The ephemeral nodes of a session, by <see cref="NodeTable.WeightOf"/>.</summary>

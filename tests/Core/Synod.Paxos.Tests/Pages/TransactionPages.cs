@@ -2,7 +2,9 @@ using Synod.Paxos.Transactions;
 
 namespace Synod.Paxos.Tests.Pages;
 
-/// <summary>The example of docs/internals/algorithms/transactions-over-registers.md; see <see cref="EssentialPages"/>.</summary>
+/// <summary>
+/// The example of docs/internals/algorithms/transactions-over-registers.md; see <see cref="EssentialPages"/>.
+/// </summary>
 public class TransactionPages
 {
     [Fact]

@@ -6,7 +6,7 @@ using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
 
-/// <summary>With three voters, one message carries both phases (decision 0037).</summary>
+/// <summary>With three voters, one message carries both phases (decision 0010).</summary>
 public sealed class ConditionalAcceptTests
 {
     private const int DelaySteps = 20;

@@ -34,8 +34,8 @@ public class StateRecordTests
     }
 
     /// <summary>
-    /// Builds before decision 0026 know the entries 1 to 7 and the carries 1 to 3. They would break the promises that
-    /// only the mark covers.
+    /// Builds without the ballot mark know the entries 1 to 7 and the carries 1 to 3. They would break the promises
+    /// that only the mark covers.
     /// </summary>
     [Fact]
     public void Earlier_builds_cannot_read_the_mark_but_their_marks_are_read()

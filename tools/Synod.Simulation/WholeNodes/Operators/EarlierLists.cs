@@ -6,7 +6,7 @@ namespace Synod.Simulation.WholeNodes.Operators;
 
 /// <summary>
 /// Mistakes with copies of files that are older than the list of members. The members that have seen more are down when
-/// the copy starts, so only its wait for today's voters protects their writes (decision 0068).
+/// the copy starts, so only its wait for today's voters protects their writes (decision 0041).
 /// </summary>
 internal sealed class EarlierLists(NodeWorld world, OperatorTools tools, Chance chance)
 {

@@ -9,7 +9,7 @@ namespace Synod.Node.Stores.Blobs;
 
 /// <summary>
 /// Says which cluster the chunks of a data directory belong to. They outlast its identity, and the passes of another
-/// cluster would delete them as unused. The mark is the name of an empty folder among them. See docs/decisions/0086.
+/// cluster would delete them as unused. The mark is the name of an empty folder among them. See docs/decisions/0087.
 /// </summary>
 /// <param name="machine">Has the files.</param>
 /// <param name="root">The data directory.</param>

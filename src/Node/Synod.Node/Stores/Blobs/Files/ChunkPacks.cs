@@ -8,7 +8,7 @@ namespace Synod.Node.Stores.Blobs.Files;
 /// <summary>
 /// The packs in a directory, and the index of their chunks. One thread writes; any thread may read and remove. A
 /// removed chunk stays on the disk until its pack is written again. If a crash comes first, the next pass deletes it.
-/// See decision 0059.
+/// See decision 0019.
 /// </summary>
 internal sealed class ChunkPacks
 {
