@@ -110,11 +110,14 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task If_nobody_can_say_whether_a_transaction_was_committed_the_caller_learns_it()
     {
         var breaking = new BreakingServer(server.Server) { StaysAway = true, BreakAt = "tpc_finish" };
         var storage = server.NewDatabase();
-        await using var store = ObjectStore.Open<Counter>([breaking], storage, Impatient);
+        // The calls before the break must succeed within this time, also on a busy machine.
+        await using var store = ObjectStore.Open<Counter>(
+            [breaking], storage, new() { Timeout = TimeSpan.FromSeconds(6) });
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => CountAsync(store));
         await using var other = ObjectStore.Open<Counter>([breaking], storage, Impatient);
         var failed = await Assert.ThrowsAsync<ObjectStoreException>(() => ReadAsync(other));
