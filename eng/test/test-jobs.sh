@@ -86,11 +86,15 @@ unfinished_tests() {
   ' "$1"
 }
 
-# The log of a test project from its first failure on, or the end of another log.
+# The failures in a log of tests, or the end of another log.
 show_failure() {
   if grep -q '^Test run for ' "$1"; then
-    sed -nE '/\[FAIL\]|^  Failed |^The active test run|did not end within|: error /,$p' "$1" | head -n 200 | grep '' ||
-      tail -n 5 "$1"
+    awk '
+      /^(Test run for |A total of |Results File: |Passed! |Failed! |Data collector .* All tests finished)/ { shown = 0 }
+      /\[FAIL\]|^  Failed |^The active test run|did not end within|: error / { shown = 1 }
+      shown && lines++ < 200
+      END { exit !lines }
+    ' "$1" || tail -n 5 "$1"
   else
     awk '!seen[$0]++' "$1" | tail -n 40
   fi
