@@ -61,8 +61,8 @@ test_quickly() {
   near=$(with_users <<<"$changed" | sed 'p; s/$/.Tests/')
   affected=$(with_dependants <<<"$changed")
   ! grep -qx "$simulation" <<<"$changed" || left_out=none
-  read -rd '' -a projects < <(all_projects | grep -xF "$near" | without "$left_out")
-  further=$(all_projects | grep -xF "$affected" | without "${projects[@]}" | wc -l)
+  read -rd '' -a projects < <(sdk_projects | grep -xF "$near" | without "$left_out")
+  further=$(sdk_projects | grep -xF "$affected" | without "${projects[@]}" | wc -l)
   [ "$further" -eq 0 ] || echo "Your changes can affect $further more test projects. ./test.sh runs those too."
   build_projects "${projects[@]}" || return
   if grep -qx Synod.Simulator <<<"$affected"; then

@@ -27,6 +27,15 @@ folder_of() {
   dirname "$(project_files tests | grep -F "/$1.csproj")"
 }
 
+# The projects with tests that need only the SDK. The others have one category for their whole assembly.
+# Leaving them out of the build saves the download of the browser's driver.
+sdk_projects() {
+  local project
+  for project in $(all_projects); do
+    grep -qsF 'AssemblyTrait("Category"' "$(folder_of "$project")/AssemblyInfo.cs" || echo "$project"
+  done
+}
+
 # Argument: the category.
 projects_with() {
   grep -rlF --include='*.cs' --exclude-dir=bin --exclude-dir=obj "Trait(\"Category\", \"$1\")" tests |
@@ -120,6 +129,6 @@ run_with_the_sdk() {
 
 test_with_the_sdk() {
   local projects
-  read -rd '' -a projects < <(all_projects)
+  read -rd '' -a projects < <(sdk_projects)
   build_projects "${projects[@]}" && run_with_the_sdk "${projects[@]}"
 }
