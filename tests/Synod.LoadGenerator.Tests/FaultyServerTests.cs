@@ -41,6 +41,7 @@ public class FaultyServerTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Random_frames_end_the_run_without_a_crash()
     {
         var random = new Random(9113);

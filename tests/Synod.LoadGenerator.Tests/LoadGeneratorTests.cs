@@ -20,6 +20,7 @@ public class LoadGeneratorTests
     };
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(LoadMode.Put)]
     [InlineData(LoadMode.Get)]
     [InlineData(LoadMode.GetSerializable)]

@@ -18,12 +18,14 @@ public sealed class NodeSampleTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_map_in_RocksDB_applies_no_command_again_after_a_restart() =>
         Assert.Equal(
             ["wrote 5000 entries", "after the restart: 5000 entries, 0 commands applied again"], await RunAsync(
                 "Synod.Samples.RocksDb"));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_shop_keeps_its_objects_in_the_database() => Assert.Equal(
         ["Ada lives in Paris.", "Order 1: 90", "Order 2: 250"], await RunAsync("Synod.Samples.Objects"));
 

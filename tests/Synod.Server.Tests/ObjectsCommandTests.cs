@@ -104,6 +104,7 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_transaction_above_the_limit_becomes_several()
     {
         WriteSource(21);

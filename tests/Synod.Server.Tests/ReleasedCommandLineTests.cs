@@ -9,6 +9,7 @@ namespace Synod.Server.Tests;
 public sealed partial class ReleasedCommandLineTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_command_flag_and_variable_still_exists() => Release.AssertKept(
         "command-line.txt", [.. NamesOf("synod", SynodCommandLine.BuildRoot()), .. VariablesOfServe()]);
 

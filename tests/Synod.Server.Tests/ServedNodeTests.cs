@@ -48,6 +48,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_flag_for_long_writes_refuses_a_transaction_that_repeats_a_deletion()
     {
         await StartAsync(("refuse-long-writes", "true"));
@@ -166,6 +167,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
 
     [Claim("6")]
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_answers_no_ping_is_disconnected()
     {
         await StartAsync(("grpc-keepalive-interval", "1s"), ("grpc-keepalive-timeout", "1s"));

@@ -21,6 +21,7 @@ public sealed class WorkerProcessTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [Trait("System", "Linux")]
     [InlineData("echo Stack overflow. >&2; exit 134", "crash: Stack overflow.")]
     [InlineData("while :; do :; done", "endless: ")]

@@ -76,6 +76,7 @@ public sealed class LearnerWriteTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("delete")]
     [InlineData("abort")]
     public void A_removal_works_on_full_disks_and_leaves_nothing_after_a_pass(string request)

@@ -36,6 +36,7 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("sha256", "-2")]
     [InlineData("crc32", "")]
     public async Task The_checksum_of_the_checksums_is_verified(string algorithm, string count)
@@ -90,6 +91,7 @@ public sealed class MultipartChecksumTests(RunningStore store) : IClassFixture<R
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true, "200")]
     [InlineData(false, "503 ServiceUnavailable")]
     public async Task A_part_is_read_again_only_if_its_upload_has_not_verified_the_checksum(

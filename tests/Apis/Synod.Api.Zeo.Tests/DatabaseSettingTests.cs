@@ -33,6 +33,7 @@ public sealed class DatabaseSettingTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_client_that_stops_after_its_vote_loses_its_transaction_after_the_chosen_time()
     {
         using TestClient stopped = new(_server, Impatient), waiting = new(_server, Impatient);

@@ -49,6 +49,7 @@ public sealed class LimitTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_neither_sends_nor_takes_its_answers_is_disconnected()
     {
         await using var api = new ZeoApi(new Dictionary<string, StateMachineNode>(), [], NullLoggerFactory.Instance);

@@ -54,6 +54,7 @@ public sealed class MultiDatabaseTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_reference_counts_although_this_member_does_not_serve_its_database()
     {
         using (var second = new TestClient(_server, "t2"))

@@ -181,6 +181,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task A_client_may_write_before_it_reads_while_there_is_memory()
     {
@@ -195,6 +196,7 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public async Task An_incomplete_message_loses_its_memory_when_another_one_waits()
     {

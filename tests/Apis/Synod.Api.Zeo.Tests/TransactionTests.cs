@@ -173,6 +173,7 @@ public sealed class TransactionTests : IAsyncLifetime
 
     /// <summary>A slow second database in the same transaction can cause the pause.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_pause_before_the_vote_loses_nothing()
     {
         _one.Store(1, (5, 0, "blob"));

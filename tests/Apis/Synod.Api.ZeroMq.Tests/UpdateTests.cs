@@ -164,6 +164,7 @@ public sealed class UpdateTests(ServerUnderTest server) : IClassFixture<ServerUn
 
     /// <summary>It reads nothing while more bytes are written than the server keeps for it.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_slow_subscriber_gets_every_change_when_it_reads_again()
     {
         const int Changes = 200;

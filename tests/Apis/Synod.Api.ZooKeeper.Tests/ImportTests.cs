@@ -105,6 +105,7 @@ public sealed class ImportTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Nodes_above_the_limit_for_requests_are_named()
     {
         Read([.. _log[..s_logBytes], .. RecordOf(5, new('x', 1_100_000)), .. RecordOf(6, new('x', 8_000_000))]);

@@ -65,6 +65,7 @@ public sealed class LimitTests(ServerUnderTest server) : IClassFixture<ServerUnd
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task After_a_restore_zxids_and_session_ids_are_above_the_lost_ones()
     {
         using var backup = new MemoryStream();

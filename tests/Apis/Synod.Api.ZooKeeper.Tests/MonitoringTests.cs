@@ -26,6 +26,7 @@ public sealed class MonitoringTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Packets_latency_and_outstanding_requests_are_measured()
     {
         using var client = await Server.OpenAsync();

@@ -173,6 +173,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_close_is_answered_after_its_ephemerals_are_gone_even_if_their_paths_exceed_a_command()
     {
         using var owner = await server.OpenAsync();
@@ -227,6 +228,7 @@ public sealed class ProtocolTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Matches(new Regex(pattern), await RawClient.WordAsync(server.Port, word));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_leader_counts_its_followers()
     {
         await using ServerUnderTest first = new(), second = new();

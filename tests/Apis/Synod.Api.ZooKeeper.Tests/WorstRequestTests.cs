@@ -79,6 +79,7 @@ public sealed class WorstRequestTests(ServerUnderTest server) : IClassFixture<Se
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_multi_of_the_longest_request_passes_with_short_ACLs()
     {
         using var client = await server.OpenAsync();

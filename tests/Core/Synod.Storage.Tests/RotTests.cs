@@ -62,6 +62,7 @@ public class RotTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_file_cut_off_anywhere_is_refused_or_harmless_and_what_is_harmless_goes_on()
     {
         var (settled, last) = Settled();

@@ -32,6 +32,7 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void An_expired_certificate_is_refused_until_its_file_is_replaced()
     {
         _certificates.Issue("n1", ["127.0.0.1"], daysAgo: 2);
@@ -129,6 +130,7 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(2)]
     [InlineData(-2)]
     public void A_certificate_outside_its_dates_does_not_replace_the_one_in_use(int daysAgo)

@@ -103,6 +103,7 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_metric_counts_the_groups_that_a_fault_has_stopped()
     {
         var broken = Group("broken", 2) with { CreateService = static () => new BrokenService(new IOException()) };
@@ -118,6 +119,7 @@ public sealed class NodeHostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_snapshot_stays_valid_if_the_state_machine_has_no_space_for_it()
     {
         var group = Group("kept", 1) with { Snapshots = new() { EveryDecrees = 1, JournalPerSnapshotMin = 0 } };

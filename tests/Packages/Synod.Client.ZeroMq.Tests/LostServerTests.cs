@@ -44,6 +44,7 @@ public sealed class LostServerTests
     /// The lease begins when the server receives the first request, even if the client hears of it only later.
     /// </summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_lock_is_lost_before_its_lease_ends_also_if_the_lease_was_granted_late()
     {
         const int SecondsToLive = 5;

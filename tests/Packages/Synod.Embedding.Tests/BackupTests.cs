@@ -18,6 +18,7 @@ public sealed class BackupTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_restored_node_has_its_keys_and_state_machines_also_after_a_restart()
     {
         using var backup = new MemoryStream(await SaveAsync());
@@ -37,6 +38,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task One_setting_restores_into_an_empty_directory_and_only_once()
     {
         var file = Path.Combine(_directory.FullName, "monday.backup");
@@ -61,6 +63,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_setting_neither_ignores_its_backup_nor_repeats_it_with_the_same_bump()
     {
         var options = Options("new", "first", "second");
@@ -147,6 +150,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_second_restore_of_one_backup_can_continue_above_the_first()
     {
         var (backup, revision) = (await SaveAsync(), 0L);
@@ -164,6 +168,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Revisions_grow_from_one_restore_to_the_next_without_a_bump()
     {
         var (backup, revision) = (await SaveAsync(), 0L);
@@ -254,6 +259,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_program_that_cannot_read_the_restored_state_does_not_start_empty()
     {
         await SynodNode.RestoreAsync(new MemoryStream(await SaveAsync()), Options("new"));

@@ -12,6 +12,7 @@ namespace Synod.Embedding.Tests;
 public sealed class BusyApplicationTests : FaultyClientTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_lease_ends_without_a_thread_of_the_pool()
     {
         var client = Connect(call => call.Method == "LeaseKeepAlive" ? call.HangAsync() : call.PassAsync());

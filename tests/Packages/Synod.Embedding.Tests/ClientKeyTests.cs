@@ -90,6 +90,7 @@ public sealed class ClientKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Without_a_majority_a_change_is_not_reported_as_done()
     {
         await using var cluster = await SynodTestCluster.StartAsync(

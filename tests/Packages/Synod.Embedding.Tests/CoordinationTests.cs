@@ -73,6 +73,7 @@ public sealed class CoordinationTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_lock_is_lost_before_another_client_gets_it()
     {
         var held = await _cluster.Nodes[0].Locks.AcquireAsync("job");

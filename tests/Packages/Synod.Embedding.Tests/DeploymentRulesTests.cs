@@ -33,6 +33,7 @@ public sealed class DeploymentRulesTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("Development", true, false, HealthStatus.Healthy)]
     [InlineData("Production", true, true, HealthStatus.Healthy)]
     [InlineData("Production", false, true, HealthStatus.Healthy)]
@@ -53,6 +54,7 @@ public sealed class DeploymentRulesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_deployed_member_founds_its_cluster_only_with_Init()
     {
         var url = $"http://127.0.0.1:{TestPorts.Take()}";
@@ -77,6 +79,7 @@ public sealed class DeploymentRulesTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("node", "n1", false, true)]
     [InlineData("first", "second", true, true)]
     [InlineData("first", "node", true, true)]

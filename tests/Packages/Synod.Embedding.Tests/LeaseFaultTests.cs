@@ -32,6 +32,7 @@ public sealed class LeaseFaultTests : FaultyClientTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_deletion_that_hangs_does_not_delay_renewals()
     {
         var (isBroken, deletions, renewals) = (false, 0, 0);

@@ -18,6 +18,7 @@ public sealed class RequestFaultTests : FaultyClientTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_lock_is_acquired_although_the_first_server_hangs()
     {
         var client = Connect(call => call.Server == "a" ? call.HangAsync() : call.PassAsync(), timeoutSeconds: 9);
@@ -26,6 +27,7 @@ public sealed class RequestFaultTests : FaultyClientTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_only_server_gets_the_whole_time_of_a_read()
     {
         var client = Connect(call => call.PassAfterAsync(Task.Delay(3200)), timeoutSeconds: 9, servers: "a");

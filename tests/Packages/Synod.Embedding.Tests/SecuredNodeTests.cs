@@ -22,6 +22,7 @@ public sealed class SecuredNodeTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Members_connect_with_TLS_and_their_application_needs_no_login()
     {
         var starting = SynodNode.StartAsync(OptionsOf("n1"));

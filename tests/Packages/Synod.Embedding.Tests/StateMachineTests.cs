@@ -67,6 +67,7 @@ public sealed class StateMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_with_another_order_of_state_machines_is_told_so_and_can_correct_it()
     {
         var wrong = "n3";

@@ -55,6 +55,7 @@ public sealed class SynodNodeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Three_nodes_form_a_cluster_over_the_network()
     {
         var nodes = await Task.WhenAll(Three().Select(options => SynodNode.StartAsync(options)));

@@ -29,6 +29,7 @@ public sealed class TicketSampleTests
         Assert.Empty(StateShape.Of<Second.BoxOffice>().ConflictsWith(StateShape.Of<First.BoxOffice>()));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Both_versions_sell_the_seats_of_one_show()
     {
         var (network, files, directory) = (new MemoryNetwork(), new MemoryMedium(), Directory.CreateTempSubdirectory());

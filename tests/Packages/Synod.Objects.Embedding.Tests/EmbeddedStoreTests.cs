@@ -160,6 +160,7 @@ public sealed class EmbeddedStoreTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Services_can_ask_for_a_store()
     {
         var directory = Directory.CreateTempSubdirectory("synod-objects-");

@@ -113,6 +113,7 @@ public sealed class GrainStorageTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1_600_000)]
     [InlineData(5_000_000)]
     public async Task A_state_that_is_too_large_is_refused_and_the_old_one_stays(int length)

@@ -28,6 +28,7 @@ public sealed class QuotaTests : IAsyncLifetime
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task History_does_not_fill_the_store_and_an_etag_survives_its_compaction()
     {
         var idle = await WriteAsync("idle");

@@ -48,6 +48,7 @@ public sealed class LinkEventTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public async Task A_refused_peer_reads_the_reason_on_all_lanes_and_is_held_off(uint refusing)

@@ -55,6 +55,7 @@ public sealed class IdlePassTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_census_of_a_learner_is_as_long_at_ten_times_the_size()
     {
         Assert.Equal(LongestAnswerAt(10), LongestAnswerAt(100));

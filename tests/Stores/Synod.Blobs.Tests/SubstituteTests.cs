@@ -19,6 +19,7 @@ public sealed class SubstituteTests
     private string Disks => string.Concat(_cluster.Members.Select(static member => member.Disk.Count));
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("abcde", "00000", "11100", ChunkStatus.Done)]
     [InlineData("abcac", "00100", "11001", ChunkStatus.Done)]
     [InlineData("abcca", "00100", "11010", ChunkStatus.Done)]

@@ -134,6 +134,7 @@ public class CommandFuzzTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(30)]
     [InlineData(5000)]
     public void Preloading_any_bytes_changes_no_answer(int keys)

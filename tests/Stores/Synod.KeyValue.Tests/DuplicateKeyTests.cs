@@ -67,6 +67,7 @@ public class DuplicateKeyTests
 
     [Scenario("R4")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_transactions_give_the_same_result_as_a_comparison_of_every_pair()
     {
         var refused = 0;

@@ -115,6 +115,7 @@ public sealed class LongWriteTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Long_keys_and_returned_values_count()
     {
         for (var i = 0; i < 60; i++)

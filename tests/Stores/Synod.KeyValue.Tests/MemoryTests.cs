@@ -28,6 +28,7 @@ public class MemoryTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Versions_of_a_key_cost_no_objects()
     {
         var store = new OrderedStore();
@@ -43,6 +44,7 @@ public class MemoryTests
         Assert.InRange(new OrderedStore().Size.AllocatedBytes, 0, 200_000);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_put_allocates_nothing_but_the_stores_own_growth()
     {
         var store = new OrderedStore();

@@ -11,6 +11,7 @@ public sealed class RevisionCursorTests
         long Revision, long Place, string Key, string Value, long Created, long Number, long Lease);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(8, 40, 300)]
     [InlineData(300, 10, 1500)]
     public void Versions_come_in_revision_order_and_again_after_a_rewind_while_commands_are_applied(

@@ -150,6 +150,7 @@ public sealed class WorstRequestTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     [Checklist("30")]
     public void A_sort_of_too_many_bytes_needs_a_limit_only_in_a_transaction()
     {

@@ -31,6 +31,7 @@ public sealed class ExtensionPickleTests
         Assert.False(ExtensionPickle.TryRead(Convert.FromHexString(pickle), out _));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Random_bytes_are_refused_or_read()
     {
         var random = new Random(1);

@@ -47,6 +47,7 @@ public sealed class FileStorageTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_writer_continues_after_every_possible_interruption()
     {
         FileRecord[][] all = [.. Sample[..3], [new(6, Bytes("c"), 0)], [new(5, Bytes("b"), 2)]];

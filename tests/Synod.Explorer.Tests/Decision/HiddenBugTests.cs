@@ -39,6 +39,7 @@ public class HiddenBugTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_member_that_changes_its_value_late_is_found_too()
     {
         var options = new PracticalWorldOptions

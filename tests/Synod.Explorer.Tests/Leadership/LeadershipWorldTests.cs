@@ -72,6 +72,7 @@ public class LeadershipWorldTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_change_of_leader_takes_eleven_steps_and_is_drawn_as_a_space_time_diagram()
     {
         var result = Exploration.Explore(

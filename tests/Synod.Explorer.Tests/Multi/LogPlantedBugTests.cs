@@ -79,6 +79,7 @@ public class LogPlantedBugTests
     public static TheoryData<string> Worlds => [.. RightWorlds.Keys];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Worlds))]
     public void The_real_replica_has_no_violation_in_the_world(string name)
     {

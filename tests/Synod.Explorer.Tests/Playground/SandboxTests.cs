@@ -7,6 +7,7 @@ public class SandboxTests
     public static TheoryData<string> Bugs => [.. PlantedBug.All.Select(bug => bug.Name)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("none", "no counter-example")]
     [InlineData("small-quorum", "has 10 steps")]
     [InlineData("counts-twice", "has 12 steps")]

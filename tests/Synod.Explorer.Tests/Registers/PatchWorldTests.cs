@@ -7,6 +7,7 @@ namespace Synod.Explorer.Tests.Registers;
 public class PatchWorldTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("two proposers", 1_300, 21)]
     [InlineData("a deleted register, a read, late messages", 1_920, 17)]
     public void All_properties_hold_with_patches_in(string world, int states, int depth) => WorldAssert.IsClean(
@@ -37,6 +38,7 @@ public class PatchWorldTests
         WorldAssert.IsViolated(With<ExpectsOlderCheckpoint>("two proposers"), RegisterProperties.PatchesAreExact, 13);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_restart_fails_unless_it_skips_the_patches_of_a_removed_register() =>
         WorldAssert.IsViolated(With<ExpectsRegister>("a deleted register"), RegisterProperties.PatchesAreExact, 10);
 

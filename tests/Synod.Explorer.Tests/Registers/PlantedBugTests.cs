@@ -55,6 +55,7 @@ public class PlantedBugTests
 
     [Checklist("35", "41")]
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("a read without proof", 9)]
     [InlineData("removal without a floor", 13)]
     public void A_read_returns_a_wrong_value_after(string bug, int steps) =>

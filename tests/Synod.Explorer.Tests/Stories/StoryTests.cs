@@ -7,6 +7,7 @@ public class StoryTests
     public static TheoryData<string> Names => [.. StoryBook.All.Select(entry => entry.Name)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Names))]
     public void A_scenario_has_the_expected_result(string name)
     {

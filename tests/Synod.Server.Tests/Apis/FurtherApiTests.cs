@@ -60,6 +60,7 @@ public sealed class FurtherApiTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_without_its_flag_hosts_its_store()
     {
         string[] peers = [$"{ServerUnderTest.FreeUrl()}", $"{ServerUnderTest.FreeUrl()}"];
@@ -75,6 +76,7 @@ public sealed class FurtherApiTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Its_port_has_TLS_and_the_certificate_names_the_user()
     {
         var (certificates, now) = (Path.Combine(_directory, "certs"), DateTimeOffset.UtcNow);

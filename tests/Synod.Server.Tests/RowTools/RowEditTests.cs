@@ -89,6 +89,7 @@ public sealed class RowEditTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_typed_id_is_written_as_its_value()
     {
         const string Payers = "billing/payers", Child = """{"Parent":{"Value":7}}""";

@@ -103,6 +103,7 @@ public sealed class RowTransferTests : RowsTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Two_spellings_of_an_id_are_one_key()
     {
         const string Payer = """{"Parent":{"Value":7}}""";

@@ -62,6 +62,7 @@ public sealed class RoundTripTests
 
     /// <summary>Each command runs on new keys, and again after they were released or written.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3, "LOCK 1 1, EXTEND 1 1, UNLOCK 1 1, SET NX 1 1, one key 1 1, three keys 3 3")]
     [InlineData(5, "LOCK 2 1, EXTEND 1 1, UNLOCK 1 1, SET NX 2 1, one key 2 1, three keys 5 3")]
     public void Locks_and_transactions_of_Redis_have_their_counts(int members, string expected) =>

@@ -97,6 +97,7 @@ public sealed class SavedRoundTripTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_put_is_whole_or_absent_whenever_a_node_dies() => DistantCluster.Run(static async cluster =>
     {
         var (content, outcomes) = (new string('v', 10_000), new HashSet<bool>());

@@ -19,6 +19,7 @@ public sealed class BackupTests
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Each_backup_has_whole_transactions_and_all_that_were_acknowledged()
     {
         using var services = new ServiceWorld(1);

@@ -36,6 +36,7 @@ public sealed class BreakdownTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("values-0", nameof(NodeLog.ValueFileFailed))]
     [InlineData("snapshot-", nameof(NodeLog.SnapshotRotten))]
     public void Damage_that_no_client_reads_is_found_and_costs_no_stop(string prefix, string message) =>

@@ -22,6 +22,7 @@ public sealed class BucketTests
     };
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Versions_settings_uploads_and_access_keys_survive_a_refill_and_a_restore() =>
         Run(1, [StoreName.Objects], static async (_, tools) =>
         {
@@ -60,6 +61,7 @@ public sealed class BucketTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Lifecycle_rules_end_only_what_they_select_while_a_member_is_down() =>
         Run(1, [StoreName.Objects], static async (world, tools) =>
         {

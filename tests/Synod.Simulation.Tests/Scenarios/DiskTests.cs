@@ -13,6 +13,7 @@ public sealed class DiskTests
     public static TheoryData<ulong> Seeds => TestSeeds.OfSlowScenarios;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void All_lose_power_at_once_and_every_acknowledged_write_is_there(ulong seed)
     {

@@ -11,6 +11,7 @@ namespace Synod.Simulation.Tests;
 public sealed class PlacementTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_join_writes_only_the_share_of_the_new_member() => Run(members: 4, async cluster =>
     {
         var written = cluster.Judge.Written;
@@ -24,6 +25,7 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Each_founder_restores_only_its_share_and_together_they_have_every_object() => Run(5, async cluster =>
     {
         await cluster.RestoreAsync(founders: 5);
@@ -35,6 +37,7 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_a_recovery_the_other_machines_bring_their_shares_back() => Run(members: 5, async cluster =>
     {
         var (survivor, others) = (cluster.Members[0], cluster.Members[1..]);
@@ -68,6 +71,7 @@ public sealed class PlacementTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void With_two_full_members_of_five_each_new_chunk_still_gets_three_copies() => Run(5, async cluster =>
     {
         cluster.Members[0].Disk.LeaveFree(400L << 20);

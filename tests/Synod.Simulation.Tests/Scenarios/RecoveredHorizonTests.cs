@@ -18,6 +18,7 @@ public sealed class RecoveredHorizonTests
     private (int Recovered, int Grown) _found;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_metadata_of_objects_outlasts_the_growth_of_the_recovered_cluster()
     {
         _world.Options.Founders = 3;

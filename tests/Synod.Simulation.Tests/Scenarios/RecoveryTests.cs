@@ -108,6 +108,7 @@ public sealed class RecoveryTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void What_was_learned_and_is_not_yet_durable_is_not_served_from_the_journal(ulong seed)
     {

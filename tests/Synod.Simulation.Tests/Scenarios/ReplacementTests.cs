@@ -78,6 +78,7 @@ public sealed class ReplacementTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_machine_may_be_switched_off_after_its_removal_although_its_successor_was_slow(ulong seed) =>
         Run(seed, [StoreName.Objects], static async (world, tools) =>
@@ -100,6 +101,7 @@ public sealed class ReplacementTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void The_replacement_of_a_running_member_never_weakens_a_store(ulong seed) =>
         Run(seed, AllStores, static async (world, tools) =>
@@ -187,6 +189,7 @@ public sealed class ReplacementTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_former_voter_passes_its_chunks_on_although_the_voters_have_changed_twice_since() =>
         Run(1, [StoreName.Objects], discovers: true, script: static async (world, tools) =>
         {
@@ -207,6 +210,7 @@ public sealed class ReplacementTests
         });
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Instances_that_restart_with_their_disks_change_no_member(ulong seed) =>
         Run(seed, AllStores, discovers: true, script: static async (world, tools) =>
@@ -246,6 +250,7 @@ public sealed class ReplacementTests
 
     /// <summary>The second one stops without knowing of the first, while that ends, or afterwards.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(0, true)]
     [InlineData(150, false)]
     [InlineData(3000, false)]

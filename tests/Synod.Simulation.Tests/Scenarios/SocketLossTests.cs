@@ -15,6 +15,7 @@ public sealed class SocketLossTests
 
     /// <summary>A DEALER socket that connects again continues with the next message; those on their way are lost.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

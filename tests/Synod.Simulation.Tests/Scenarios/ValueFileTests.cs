@@ -13,6 +13,7 @@ namespace Synod.Simulation.Tests;
 public sealed class ValueFileTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1, 1)]
     [InlineData(3, 2)]
     public void A_crash_at_any_request_for_a_file_of_values_loses_nothing(int nodes, ulong seed)
@@ -43,6 +44,7 @@ public sealed class ValueFileTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_member_is_refilled_from_files_while_the_others_write()
     {
         var world = Busy(3, 3);

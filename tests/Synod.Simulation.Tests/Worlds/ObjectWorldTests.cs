@@ -14,6 +14,7 @@ public sealed class ObjectWorldTests(ITestOutputHelper output)
     public void Objects_show_nothing_wrong_in_fifty_worlds() => TestSeeds.RunBatch(StoreWorlds.Zodb, output);
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3)]
     [InlineData(60)]
     public void The_same_seed_gives_the_same_run_of_objects(ulong seed)

@@ -120,6 +120,7 @@ public sealed class ConnectionLifetimeTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_shared_thread_whose_time_is_spent_parses_no_call()
     {
         await using var pipes = await PipedConnection.OpenAsync(Timeout.InfiniteTimeSpan);

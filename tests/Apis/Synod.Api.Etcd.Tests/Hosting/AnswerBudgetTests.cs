@@ -162,6 +162,7 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
 
     /// <summary>Otherwise a few observers would use up the budget for as long as the leader stays.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Observers_that_have_read_their_answer_keep_no_part_of_the_budget()
     {
         await ObserveOverBudgetAsync(async stream =>

@@ -30,6 +30,7 @@ public sealed class AuthorityTests
         [0x8f, 0x9d, 0x29, 0xae, 0xe3, 0x0c, 0x04, 0x4e, 0xae, 0x05, 0xc0, 0xb8, 0x6e, 0x09, 0x97, 0x5f];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("#initially=[127.0.0.1:2379]")]
     [InlineData("127.0.0.1:2379/")]
     [InlineData("http://127.0.0.1:2379")]

@@ -10,6 +10,7 @@ public sealed class FrameTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void Messages_are_read_unchanged_for_every_split_of_the_bytes(int seed)
     {

@@ -17,6 +17,7 @@ public sealed class IncomingBytesTests
     private const int HeldBytes = 150_000;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("/v3/kv/put", "application/json", """{"key":"YQ==","value":" """)]
     [InlineData("/v3/watch", "application/json", """{"create_request":{"key":" """)]
     public async Task Incomplete_requests_above_the_limit_are_refused_and_small_ones_succeed(
@@ -60,6 +61,7 @@ public sealed class IncomingBytesTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("application/grpc")]
     [InlineData(RequestFrames.KestrelType)]
     [Checklist("30")]

@@ -16,6 +16,7 @@ public sealed class SlicedTxnTests
     private const string Txn = "/etcdserverpb.KV/Txn";
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("all sorted page count old nested", 6)]
     [InlineData("all put nested old page", 4)]
     [InlineData("delete old all", 2)]
@@ -85,6 +86,7 @@ public sealed class SlicedTxnTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("all point old count nested", false)]
     [InlineData("point page", false)]
     [InlineData("point", true)]

@@ -106,6 +106,7 @@ public sealed class StreamedAnswerTests : IAsyncLifetime
 
     /// <summary>With the lower limit, the outcome of the command has no copies.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(long.MaxValue)]
     [InlineData(1_000)]
     public async Task A_transaction_returns_ranges_and_previous_values_above_the_budget(long outcomeBytesMax)

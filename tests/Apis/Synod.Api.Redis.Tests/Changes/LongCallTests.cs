@@ -39,6 +39,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
 
     /// <summary>A whole union can have eight million members, which would take some hundred megabytes.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_union_ends_as_soon_as_it_cannot_be_stored()
     {
         using var client = new RespClient(_server.Port);
@@ -50,6 +51,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("APPEND large b", "1000002")]
     [InlineData("STRLEN other", "1000001")]
     public void A_transaction_can_exceed_one_budget_and_runs_once(string first, string length)
@@ -74,6 +76,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_script_alone_gets_no_more_work_unless_its_node_allows_it()
     {
         using var client = new RespClient(_server.Port);
@@ -100,6 +103,7 @@ public sealed class LongCallTests : IClassFixture<RedisUnderTest>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_aborted_attempt_that_has_used_up_its_budget_is_not_computed_again()
     {
         var list = new RegisterList();

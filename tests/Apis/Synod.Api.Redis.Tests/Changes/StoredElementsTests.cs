@@ -30,6 +30,7 @@ public sealed class StoredElementsTests
 
     /// <summary>The first command of each row decodes the collection.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("'hkeys'", "'hset', #, #", "'hdel', #", "'hincrby', #, 1", "'hget', #", "'hlen'")]
     [InlineData("'smembers'", "'sadd', #", "'srem', #", "'sismember', #", "'scard'")]
     [InlineData("'zrange', 0, -1", "'zadd', #, #", "'zrem', #", "'zincrby', -1, #", "'zrank', #", "'zcard'")]

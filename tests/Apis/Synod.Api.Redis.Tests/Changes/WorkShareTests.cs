@@ -89,6 +89,7 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_transaction_can_have_the_most_commands_on_different_collections()
     {
         using var client = new RespClient(server.Port);

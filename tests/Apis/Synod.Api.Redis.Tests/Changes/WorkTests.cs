@@ -97,6 +97,7 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("LPUSH k", "", "LREM k 0 ", ":60000")]
     [InlineData("RPUSH k", "", "LPOS k x RANK -1", "$-1")]
     [InlineData("SADD k", "#", "SPOP k 0", "*0")]
@@ -127,6 +128,7 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("SETRANGE k 1000000 a", "BITOP OR k")]
     [InlineData("ZADD k #", "ZUNION 60000")]
     public void A_command_that_repeats_a_large_key_ends_at_the_limit(string setup, string command)
@@ -136,6 +138,7 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("KEYS #")]
     [InlineData("SCAN 0 COUNT 1000 MATCH #")]
     [InlineData("SSCAN members 0 MATCH #")]
@@ -158,6 +161,7 @@ public sealed class WorkTests(RedisUnderTest server) : IClassFixture<RedisUnderT
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Each_command_of_a_pipeline_has_the_whole_limit()
     {
         using var client = new RespClient(server.Port);

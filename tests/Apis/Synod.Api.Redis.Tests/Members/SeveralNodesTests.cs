@@ -72,6 +72,7 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_subscriber_that_does_not_read_is_disconnected()
     {
         var (publisher, slow) = (Connect(0), Connect(1));

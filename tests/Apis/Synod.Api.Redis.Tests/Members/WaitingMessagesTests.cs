@@ -37,6 +37,7 @@ public sealed class WaitingMessagesTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Each_loss_of_the_majority_has_its_own_time_to_wait()
     {
         _network.Isolate(0);

@@ -6,6 +6,7 @@ namespace Synod.Api.Redis.Tests.Scripts;
 public sealed class VersionTests(RedisUnderTest synod) : IClassFixture<RedisUnderTest>
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("local whole = math.tointeger or math.floor return 'slot:' .. whole(ARGV[1]) / 2", "slot:5")]
     [InlineData("local kind = math.type if kind then return 'new' end return 'old:' .. ARGV[1] / 2", "old:5")]
     [InlineData("if ARGV[1] == '' then return string.pack('b', 1) end return 'n:' .. ARGV[1] / 2", "n:5")]

@@ -10,6 +10,7 @@ namespace Synod.Engine.Tests;
 public sealed class ApplyFaultTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_a_fault_in_any_call_each_request_ends_once()
     {
         var (places, wrong) = (new SortedSet<string>(), new List<string>());

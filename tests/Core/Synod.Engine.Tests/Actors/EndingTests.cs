@@ -117,6 +117,7 @@ public sealed class EndingTests
 
     [Checklist("25")]
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_request_that_races_the_last_turn_ends_all_the_same()
     {
         for (var round = 0; round < RaceRounds; round++)

@@ -31,6 +31,7 @@ public sealed class StalledDiskTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void One_turn_takes_no_more_commands_than_the_journal_has_room_for()
     {
         var world = new WholeNode();
@@ -43,6 +44,7 @@ public sealed class StalledDiskTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_command_that_a_stalled_disk_kept_waiting_fails_as_not_done()
     {
         var world = new WholeNode(options => options with { RequestTimeout = TimeSpan.FromSeconds(2) });

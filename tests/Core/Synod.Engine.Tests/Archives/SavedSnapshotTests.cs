@@ -124,6 +124,7 @@ public sealed class SavedSnapshotTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_value_that_is_too_long_for_Synod_is_named_with_its_length()
     {
         var value = new byte[StoreImport.ValueBytesMax + 1];

@@ -30,10 +30,12 @@ public sealed class RollCallTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_copy_that_asks_only_its_own_list_loses_a_vote() =>
         Assert.Contains(Histories(founders: 3), static each => each.HasVoted && each.AnyStart(follows: false));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_copy_that_has_lost_nothing_starts_beside_all_voters() => Assert.All(
         Histories(founders: 3).Where(static each => each.Witnesses.Length == 0 && !each.HasLostDisk
             && each.Lists[^1].Find(Self) is not null && each.Lists[^1].Members.Count > 1),

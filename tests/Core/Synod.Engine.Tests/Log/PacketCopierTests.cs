@@ -10,6 +10,7 @@ public sealed class PacketCopierTests
     private const int PacketsOfFullBlock = ByteBlocks.BlockBytes / PacketBytes;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(new[] { 1 })]
     [InlineData(new[] { 2, 50 })]
     [InlineData(new[] { PacketsOfFullBlock, 1, 1, 1, 1, 1, 1, 1, 1, 1 })]

@@ -54,6 +54,7 @@ public sealed class DamagedValueTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("rot")]
     [InlineData("cut")]
     [InlineData("gone")]

@@ -19,6 +19,7 @@ public sealed class RepairDuringFetchTests
 
     /// <summary>Two new snapshots would trim the decrees that follow the one that the peer fetches.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void Repairs_of_values_that_were_sent_cause_no_second_fetch()
     {
         _cluster.Kill(Behind);

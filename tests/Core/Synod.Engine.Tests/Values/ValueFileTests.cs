@@ -399,6 +399,7 @@ public sealed class ValueFileTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_value_that_is_longer_than_a_chunk_reaches_a_peer()
     {
         var (disk, slot, options) = (new MemoryDisk(), new Slot(7), new ValueOptions { MemoryBytes = 1000 });

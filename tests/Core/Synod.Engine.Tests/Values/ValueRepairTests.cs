@@ -188,6 +188,7 @@ public sealed class ValueRepairTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(65536, false)]
     [InlineData(65536, true)]
     [InlineData(8, false)] // The member has stopped taking decrees.

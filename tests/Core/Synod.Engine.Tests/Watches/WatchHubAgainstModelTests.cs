@@ -102,6 +102,7 @@ public sealed class WatchHubAgainstModelTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void With_compaction_a_watcher_gets_everything_or_is_ended(int seed)
     {

@@ -5,6 +5,7 @@ namespace Synod.Engine.Tests;
 public sealed class ProgressWorldTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_witness_stops_a_copy_and_raises_no_false_alarm()
     {
         var result = Explore(ProgressBug.None);

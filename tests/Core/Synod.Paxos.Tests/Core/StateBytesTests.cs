@@ -38,6 +38,7 @@ public class StateBytesTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Numbers_come_back_in_the_fewest_bytes() =>
         Prop.ForAll<ulong>(number =>
         {

@@ -73,6 +73,7 @@ public sealed class ReplicaStateTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Bytes_that_are_cut_or_too_long_are_a_fault()
     {
         var cluster = Run(3, 0);

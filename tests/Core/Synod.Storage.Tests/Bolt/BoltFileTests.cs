@@ -14,6 +14,7 @@ public sealed class BoltFileTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_file_reads_back_as_it_was_written()
     {
         for (var seed = 0; seed < 20; seed++)

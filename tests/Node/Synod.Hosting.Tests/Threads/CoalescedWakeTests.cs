@@ -8,6 +8,7 @@ public sealed class GatheredWakeTests
     private static readonly TimeSpan LongEnough = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_every_request_comes_a_wake()
     {
         using var woken = new SemaphoreSlim(0);

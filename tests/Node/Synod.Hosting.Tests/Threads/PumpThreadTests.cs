@@ -138,6 +138,7 @@ public sealed class PumpThreadTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void What_was_set_up_before_the_stop_has_a_turn_after_it()
     {
         for (var round = 0; round < 500; round++)

@@ -18,6 +18,7 @@ public sealed class PageMoveTests
     public static TheoryData<int> OldVoters => [1, 2, 3];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(300, "set")]
     [InlineData(3000, "set")]
     [InlineData(3000, "ttl 100000")]

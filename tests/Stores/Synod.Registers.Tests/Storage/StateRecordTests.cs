@@ -70,6 +70,7 @@ public class StateRecordTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Damaged_records_are_refused_or_applied_but_never_throw()
     {
         var random = new Random(6);

@@ -125,6 +125,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Long_reads_of_one_connection_let_the_others_go_first()
     {
         var greedy = Open(_leader);
