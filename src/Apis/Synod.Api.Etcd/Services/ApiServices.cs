@@ -41,6 +41,7 @@ internal sealed class ApiServices : IDisposable
         var kv = new KvService(node, identity, options);
         var renewals = new LeaseRenewals(node, time);
         var refusals = host.RefusalsOf("etcd");
+        var granted = new GrantedClaims();
         _leader = new LeaderRequirement(node, options, time);
         var streams = new WatchStreams(node, identity, options, time, logger);
         DirectMethod[] direct =
@@ -84,7 +85,7 @@ internal sealed class ApiServices : IDisposable
         DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
             new(new UnaryMethod(Service(KvService.Name), name, begin), begin);
 
-        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
+        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, granted, time);
     }
 
     /// <summary>The methods of all services.</summary>
