@@ -94,6 +94,43 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         Assert.Equal("written", await cluster.LocalValueAsync(early, "meanwhile"));
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_third_release_stops_until_the_oldest_member_is_upgraded()
+    {
+        var oldest = Path.Combine(await BuildAsync("8ba793e7", "src/Synod.Server"), "synod");
+        var last = await LastExecutableAsync();
+        await using var cluster = await TestCluster.StartAsync(
+            output, [.. Enumerable.Repeat(NodePlace.Here, 3)],
+            created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = oldest)), []);
+        var (forgotten, early) = (cluster.Nodes[0], cluster.Nodes[2]);
+        await cluster.PutEventuallyAsync("before", "written", forgotten);
+        await RestartAsync(cluster.Nodes[1], last);
+        await cluster.WaitUntilReadyAsync(cluster.Nodes[1]);
+
+        await RestartAsync(early, await SynodExecutable.PathAsync());
+
+        Assert.NotEqual(0, await early.ExitAsync());
+        Assert.True(early.HasLine("three releases cannot run together", $"Upgrade {forgotten.Name}"), early.Log);
+        await cluster.PutEventuallyAsync("meanwhile", "written", forgotten);
+        await RestartAsync(forgotten, last);
+        await cluster.PutEventuallyAsync("upgraded", "written", forgotten);
+
+        // Its own journal still has the old announcement, and no link corrects that.
+        await forgotten.KillAsync();
+        early.Start();
+        await cluster.PutEventuallyAsync("after", "written", early);
+        await cluster.WaitUntilReadyAsync(early);
+        Assert.Equal("written", await cluster.LocalValueAsync(early, "meanwhile"));
+
+        static async Task RestartAsync(NodeUnderTest node, string executable)
+        {
+            Assert.Equal(0, await node.TerminateAsync());
+            node.Executable = executable;
+            node.Start();
+        }
+    }
+
     /// <summary>A member of the sample adds to its counter until it is told to stop, and is ready after its first command.</summary>
     [Fact]
     [Trait("Category", "Long")]

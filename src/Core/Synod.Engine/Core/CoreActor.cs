@@ -141,6 +141,10 @@ internal sealed class CoreActor
         {
             next = Instant.Min(next, TurnReplica(now));
         }
+        if (!_membership.PassesReleaseGuard())
+        {
+            return Instant.Never;
+        }
         _requests.Expire(now, IsActive);
         var items = _host.Output.Records.Count + _host.Output.Decrees.Count + Waiting;
         if (_host.IsLeading && !_host.HasNextConfiguration)

@@ -12,7 +12,7 @@ internal sealed record MemberAnnouncement(NodeId Node, IReadOnlyList<string> Cli
 
     private const byte Version = 1;
 
-    /// <summary>The node's version of Synod, for display; empty if it announces none.</summary>
+    /// <summary>The node's version of Synod; empty if it announces none.</summary>
     public string ProductVersion { get; init; } = "";
 
     public static ReadOnlyMemory<byte> Write(IReadOnlyList<string> clientUrls, string productVersion = "")

@@ -22,6 +22,7 @@ internal sealed class MembershipExchange
     private readonly OperatorChanges _changes;
     private readonly ChangeProgress _progress;
     private readonly ChangeWatch _watch;
+    private readonly ReleaseGuard _releases = new();
 
     /// <summary>Null in groups other than 0.</summary>
     private readonly StoreExchange? _stores;
@@ -50,7 +51,7 @@ internal sealed class MembershipExchange
     public OwnMembership Own { get; }
 
     /// <summary>Why the node must stop, or null.</summary>
-    public string? Fault => Own.Fault;
+    public string? Fault => Own.Fault ?? _releases.Refusal;
 
     /// <summary>The list of the replica's configuration; null while the log catches up with a newer list.</summary>
     private MemberList? Current => _board.List is { } list && list.Number == _host.Configuration.Number ? list : null;
@@ -64,6 +65,7 @@ internal sealed class MembershipExchange
         Own.LinkUp(e);
         if (e.Lane == PeerLane.Control)
         {
+            _releases.LinkUp(e.From, e.FeatureLevel);
             _progress.LinkUp();
             _stores?.LinkUp(e.From);
             _presence?.LinkUp(e.From);
@@ -80,6 +82,7 @@ internal sealed class MembershipExchange
     public void LinkDown(NodeId peer)
     {
         _peers.LinkDown(peer);
+        _releases.LinkDown(peer);
         _watch.LinkDown(peer);
         _stores?.LinkDown(peer);
         _presence?.LinkDown(peer);
@@ -171,6 +174,19 @@ internal sealed class MembershipExchange
         _board.View = _board.RecentView = null;
         _board.BeforeChange = null;
         _changes.Stop();
+    }
+
+    /// <summary>
+    /// Whether the releases of the members allow this node to go on. Call it before a turn sends its messages, because
+    /// the session that shows the present announcements also releases the first commands.
+    /// </summary>
+    public bool PassesReleaseGuard()
+    {
+        if (!_releases.HasDecided && _node.Options.Group == 0 && _node.Sessions.Session != 0)
+        {
+            _releases.Decide(_node.Sessions.MembersOf(_board.List));
+        }
+        return _releases.Refusal is null;
     }
 
     private void Decide(Instant now)
