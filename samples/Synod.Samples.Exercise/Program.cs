@@ -7,7 +7,8 @@ if (args is not ([] or ["--solution"]))
     Console.Error.WriteLine("Without arguments, this checks YourRoles.cs. With --solution, it checks Solution.cs.");
     return 2;
 }
-var hasPassed = Examination.Run(CreateRoles, Console.Out);
+var watchdog = new Watchdog(patience: TimeSpan.FromSeconds(5));
+var hasPassed = watchdog.Examine(CreateRoles, Console.Out);
 return hasPassed ? 0 : 1;
 
 IRoles CreateRoles() => args is [] ? new YourRoles() : new Solution();

@@ -30,7 +30,7 @@ public sealed class ExerciseTests
     public void A_correct_answer_passes(Type answer)
     {
         using var report = new StringWriter();
-        Assert.True(Examination.Run(FactoryOf(answer), report), report.ToString());
+        Assert.True(Examine(FactoryOf(answer), report), report.ToString());
         Assert.Equal(answer == typeof(RefusesByThrowing), report.ToString().Contains("has thrown an exception"));
     }
 
@@ -93,13 +93,41 @@ public sealed class ExerciseTests
         Assert.DoesNotContain("wrong", report);
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_method_that_does_not_return_is_named()
+    {
+        var release = new TaskCompletionSource();
+        var report = new StringWriter();
+        var watchdog = new Watchdog(patience: TimeSpan.FromSeconds(5));
+
+        var hasPassed = watchdog.Examine(() => new WaitsInOnPromise(release.Task), report);
+        var text = report.ToString();
+        release.SetResult();
+
+        Assert.False(hasPassed);
+        Assert.StartsWith("undecided. OnPromise has not returned", text, StringComparison.Ordinal);
+    }
+
     private static Func<IRoles> FactoryOf(Type answer) => () => (IRoles)Activator.CreateInstance(answer)!;
+
+    private static bool Examine(Func<IRoles> createRoles, TextWriter report) =>
+        new Watchdog(patience: TimeSpan.FromMinutes(1)).Examine(createRoles, report);
 
     private static string Refute(Func<IRoles> createRoles)
     {
         using var report = new StringWriter();
-        Assert.False(Examination.Run(createRoles, report), report.ToString());
+        Assert.False(Examine(createRoles, report), report.ToString());
         return report.ToString();
+    }
+
+    private sealed class WaitsInOnPromise(Task released) : Answer
+    {
+        public override Accept? OnPromise(Configuration cluster, ref ProposerState state, Promise promise)
+        {
+            released.Wait();
+            return null;
+        }
     }
 
     private sealed class AnswersOnce(HashSet<(NodeId, Prepare)> answered) : Answer
