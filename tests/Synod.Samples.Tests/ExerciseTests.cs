@@ -13,7 +13,9 @@ public sealed class ExerciseTests
     public void The_given_roles_choose_two_values()
     {
         // Each proposer needs a start, a Prepare, a Promise and two Accepts.
-        Assert.Contains("2. Two proposers: wrong. Two values are chosen in 10 steps.", Refute(() => new YourRoles()));
+        var report = Refute(() => new YourRoles());
+        Assert.Contains("2. Two proposers: wrong. Two values are chosen in 10 steps.", report);
+        Assert.Contains("begins ballot 1.p2", report);
     }
 
     [Theory]

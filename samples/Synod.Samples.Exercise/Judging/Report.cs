@@ -21,11 +21,12 @@ internal sealed class Report(CounterExample example)
         var chosen = string.Join(" and ", _run.Tally.Chosen.Select(value => $"\"{value}\""));
         if (example.Stall is { } stall)
         {
-            var acceptors = string.Join(" and ", stall.Acceptors.Select(_level.NameOf));
+            var names = stall.Acceptors.Select(_level.NameOf).ToArray();
+            var acceptors = $"{string.Join(", ", names[..^1])} and {names[^1]}";
             output.WriteLine("wrong. There is no progress with a sound majority.");
             output.WriteLine(
                 $"From step {example.Length + 1} on, {_level.NameOf(stall.Proposer)} reaches {acceptors} "
-                + "without any loss. All other processes are down.");
+                + "without any loss. No other process runs.");
             var result = chosen.Length == 0 ? "no value is chosen" : $"only {chosen} is chosen, which no client wanted";
             output.Write(Draw(EndOfSecondAttempt(), $"after {QuietPeriod.AttemptsMax} attempts, {result}"));
         }
@@ -64,6 +65,7 @@ internal sealed class Report(CounterExample example)
         {
             Delivery delivery => new(Describe(delivery.Message) + result, process, EventMark.Receives, delivery.Sender),
             Crash => new("crashes and restarts", process, EventMark.Crashes),
+            _ when happened.Sent is Prepare prepare => new($"begins ballot {NameOf(prepare.Ballot)}", process),
             _ => new("begins a ballot" + result, process),
         };
     }
