@@ -34,21 +34,24 @@ internal sealed class Replica(NodeId self, Configuration cluster, Action<Packet>
         switch (message)
         {
             case Prepare prepare:
-                if (roles.Acceptor.Step(prepare) is { } answer)
+                var answer = roles.Acceptor.Step(prepare);
+                if (answer is not null)
                 {
-                    send(new Packet(prepare.Ballot.Node, slot, Save(answer)));
+                    send(new Packet(prepare.Ballot.Node, slot, Save(answer.Value)));
                 }
                 break;
             case Promise promise:
-                if (roles.Proposer.Step(promise) is { } proposal)
+                var proposal = roles.Proposer.Step(promise);
+                if (proposal is not null)
                 {
-                    Broadcast(slot, proposal);
+                    Broadcast(slot, proposal.Value);
                 }
                 break;
             case Accept accept:
-                if (roles.Acceptor.Step(accept) is { } vote)
+                var vote = roles.Acceptor.Step(accept);
+                if (vote is not null)
                 {
-                    Broadcast(slot, Save(vote));
+                    Broadcast(slot, Save(vote.Value));
                 }
                 break;
             case Accepted accepted:
@@ -69,7 +72,7 @@ internal sealed class Replica(NodeId self, Configuration cluster, Action<Packet>
 
     private void ApplyChosen()
     {
-        while (RolesOf(Slot).Learner.Chosen is { } chosen)
+        while (Slot < _slots.Count && _slots[Slot].Learner.Chosen is { } chosen)
         {
             var words = chosen.ToString().Split(' ');
             var isOwn = words[0] == self.ToString();

@@ -11,7 +11,8 @@ app.MapPost("/orders/{id}/ship", async (int id, ILocks locks, IKeys keys, Cancel
     await using var held = await locks.AcquireAsync($"locks/orders/{id}", ct);
     await Task.Delay(TimeSpan.FromSeconds(2), held.Lost); // Your work. It stops if the lock is lost.
     var write = new KeyTransaction().IfHeld(held).Put($"orders/{id}", "shipped");
-    (await keys.CommitAsync(write, ct)).EnsureDone();
+    var result = await keys.CommitAsync(write, ct);
+    result.EnsureDone();
     return $"Shipped with fencing token {held.FencingToken}.\n";
 });
 app.MapGet("/orders/{id}", async (int id, IKeys keys) =>

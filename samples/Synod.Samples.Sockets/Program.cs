@@ -40,7 +40,9 @@ using var socket = new UdpClient(AddressOf(self));
 while (true)
 {
     // Silence means that messages were lost. The wait is random, otherwise proposers could outbid each other forever.
-    if (socket.Client.Poll(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)), SelectMode.SelectRead))
+    var timeout = TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400));
+    var hasMessage = socket.Client.Poll(timeout, SelectMode.SelectRead);
+    if (hasMessage)
     {
         Handle(Receive());
     }
@@ -63,16 +65,18 @@ void Handle(object? message)
             rival = Ballot.Max(rival, nack.Promised);
             break;
         case Promise promise:
-            if (proposer.Step(promise) is { } proposal)
+            var proposal = proposer.Step(promise);
+            if (proposal is not null)
             {
-                Send(proposal, cluster.Voters);
+                Send(proposal.Value, cluster.Voters);
             }
             break;
         case Accept accept:
             OnAccept(accept);
             break;
         case Accepted accepted:
-            if (learner.Step(accepted) is { } chosen)
+            var chosen = learner.Step(accepted);
+            if (chosen is not null)
             {
                 Console.WriteLine($"chosen: {chosen}");
             }

@@ -95,7 +95,8 @@ internal sealed class Report(SynodNode node) : ILeaderElected
 {
     public async Task RunAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
-        (await leadership.ProclaimAsync(node.Name, stoppingToken)).EnsureDone();
+        var proclaimed = await leadership.ProclaimAsync(node.Name, stoppingToken);
+        proclaimed.EnsureDone();
         while (true)
         {
             var last = await node.Keys.GetAsync("report", stoppingToken);

@@ -39,7 +39,8 @@ internal sealed class BreadthFirstSearch(Level level, Func<IRoles> createRoles)
                 {
                     continue;
                 }
-                if (_seen.Add(KeyOf(run)))
+                var isNew = _seen.Add(KeyOf(run));
+                if (isNew)
                 {
                     paths.Enqueue([.. path, step]);
                 }

@@ -69,7 +69,8 @@ internal sealed class RandomSearch(Level level, Func<IRoles> createRoles)
             var isLate = Happens(lateRate);
             var isRepeated = Happens(repeatRate);
             var isTimeout = Happens(timeoutRate);
-            if (Happens(crashRate))
+            var isCrash = Happens(crashRate);
+            if (isCrash)
             {
                 return new Crash(_random.Next(level.Processes));
             }

@@ -38,7 +38,8 @@ public class EssentialPages
             Accept? accept = null;
             foreach (var acceptor in reachable)
             {
-                if (acceptor.Step(prepare) is { } answer)
+                var result = acceptor.Step(prepare);
+                if (result is { } answer)
                 {
                     answer.TryRelease(answer.Record, out var promise); // the promise is on disk
                     var proposal = proposer.Step(promise);
@@ -51,7 +52,8 @@ public class EssentialPages
             }
             foreach (var acceptor in reachable)
             {
-                if (acceptor.Step(accept.Value) is { } answer)
+                var result = acceptor.Step(accept.Value);
+                if (result is { } answer)
                 {
                     answer.TryRelease(answer.Record, out var accepted); // the acceptance is on disk
                     learner.Step(accepted);
