@@ -28,7 +28,7 @@ Console.CancelKeyPress += (_, pressed) =>
 };
 var running = Enumerable.Range(1, Instances).Select(KeepRunningAsync).ToList();
 Console.WriteLine($"""
-    curl http://127.0.0.1:{port + 1}/                      the instance, the leader and the stock
+    curl http://127.0.0.1:{port + 1}/                      the instance, the leader and its report
     curl -X POST http://127.0.0.1:{port + 2}/buy           sells one piece, under a lock
     curl -X PUT http://127.0.0.1:{port + 3}/greeting -d Hi changes the configuration of all instances
     Ctrl-C or the end of the input stops the shop.
