@@ -7,7 +7,7 @@ internal static class DocumentedCalls
 {
     /// <summary>What its route answers.</summary>
     public const string Expected =
-        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid";
+        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid, expired 0";
 
     public const string Source = """
         using System.Text.Json.Serialization;
@@ -88,10 +88,12 @@ internal static class DocumentedCalls
                     options.AddStateMachine<Orders>("orders");
                 });
                 await cluster.Nodes[0].StateMachine<Orders>("orders").ExecuteAsync(new Pay(), "id");
+                Offer.IsOver = true;
                 await cluster.StopAsync(0);
                 await cluster.RestartAsync(0);
                 return await cluster.Nodes[0].StateMachine<Orders>("orders").ReadAsync(
-                    state => $"{state.Total.Value} {state.Newer["a"].Currency} {state.Newer["a"].Status}");
+                    state => $"{state.Total.Value} {state.Newer["a"].Currency} {state.Newer["a"].Status}, "
+                        + $"{state.Offers["a"].Status} {state.Offers["a"].Price}");
             }
         }
 
@@ -110,9 +112,17 @@ internal static class DocumentedCalls
             public string Currency { get; init; } = "EUR";
         }
 
+        internal sealed class Offer
+        {
+            public static bool IsOver { get; set; }
+            public string Status { get => IsOver ? "expired" : field; set; } = "open";
+            public int Price { get => IsOver ? 0 : field; set; } = 5;
+        }
+
         internal sealed class Orders() : TypedStateMachine(OrdersJson.Default)
         {
             public Cell<long> Total => Cell("total", 0L);
+            public Table<Offer> Offers => Table<Offer>("offers");
             public Table<Order> Older => Table<Order>("orders");
             public Table<NewerOrder> Newer => Table<NewerOrder>("orders", order => order);
         }
@@ -122,11 +132,13 @@ internal static class DocumentedCalls
             public Order Apply(Orders state)
             {
                 state.Total.Value++;
+                state.Offers["a"] = new();
                 return state.Older["a"] = new(Status.Paid);
             }
         }
 
         [JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Order)), JsonSerializable(typeof(NewerOrder))]
+        [JsonSerializable(typeof(Offer))]
         internal sealed partial class OrdersJson : JsonSerializerContext;
         """;
 }

@@ -103,8 +103,10 @@ internal static class ChangedProperties
     {
         var path = $"{place.Path}.{name}";
         var isEdited = model.IsCalculated || (model.HasOwnGetter && writers?.HavePlainGetter(path) == true);
-        if (isEdited || model.Role != PropertyRole.Stored
-            || !VaryingProperty.MayReplace(model.Property, model.Owner, place.Node[name]))
+        // A native application cannot read its code, so each getter of its own can be one that varies.
+        var mayVary = (model.HasOwnGetter && !RuntimeFeature.IsDynamicCodeSupported)
+            || VaryingProperty.MayReplace(model.Property, model.Owner, place.Node[name]);
+        if (isEdited || model.Role != PropertyRole.Stored || !mayVary)
         {
             throw new JsonException($"{path} has a stored value, but {ReasonOf(model.Role)}.");
         }
