@@ -14,13 +14,15 @@ env:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The rolling upgrade builds the last release.
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: ./test.sh
+      - run: .ci/run
 
   downloads:
     runs-on: ubuntu-24.04

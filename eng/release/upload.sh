@@ -53,14 +53,18 @@ upload_chart() {
 }
 
 upload_packages() {
-  local file packages=()
+  local file packages=() symbols=()
+  local options=(--source "${1:-nuget.org}" --api-key "${NUGET_API_KEY:-none}" --skip-duplicate)
   for file in "${files[@]}"; do
-    if [[ $file = *.nupkg ]]; then
-      packages+=("$file")
-    fi
+    case $file in
+      *.nupkg) packages+=("$file") ;;
+      *.snupkg) symbols+=("$file") ;;
+    esac
   done
   [ ${#packages[@]} -gt 0 ] || fail "$release has no packages. Run eng/release/release.py with the target nuget."
-  dotnet nuget push "${packages[@]}" --source "${1:-nuget.org}" --api-key "${NUGET_API_KEY:-none}" --skip-duplicate
+  # A package that exists is skipped together with its symbols, so a repeated step must push those separately.
+  dotnet nuget push "${packages[@]}" "${options[@]}" --no-symbols
+  dotnet nuget push "${symbols[@]}" "${options[@]}"
 }
 
 upload_archives() {
@@ -69,13 +73,13 @@ upload_archives() {
     cp "${files[@]}" "$release/SHA256SUMS" "$1"
     return
   fi
-  # The release stays a draft until it has all its files.
-  if ! gh release view "$tag" >/dev/null 2>&1; then
-    gh release create "$tag" --draft --verify-tag --title "Synod $version" \
-      --notes "The [changelog](../../blob/$tag/CHANGELOG.md) says what is new, and how to upgrade."
+  if gh release view "$tag" >/dev/null 2>&1; then
+    gh release upload "$tag" --clobber "${files[@]}" "$release/SHA256SUMS"
+    gh release edit "$tag" --draft=false
+  else
+    gh release create "$tag" "${files[@]}" "$release/SHA256SUMS" --verify-tag --title "Synod $version" \
+      --notes "CHANGELOG.md says what is new, and how to upgrade."
   fi
-  gh release upload "$tag" --clobber "${files[@]}" "$release/SHA256SUMS"
-  gh release edit "$tag" --draft=false
 }
 
 case "$#:${2:-${1:-}}" in
