@@ -115,7 +115,7 @@ run_projects() {
   run_job tests "$1" with_progress within_time_limit "${launcher[@]}" "${short_run[@]}" "${shared_processors[@]}" \
     "$(command -v dotnet)" test "$(solution_of "$1" "${@:4}")" -c Release --no-build --nologo -tl:off "-m:$2" \
     -nodeReuse:false ${3:+--filter "$3"} --blame-hang-timeout "${hang_seconds_max}s" --blame-hang-dump-type none \
-    --logger trx --results-directory "$results" 3>&1
+    --logger trx --results-directory "$results" -- RunConfiguration.TreatNoTestsAsError=true 3>&1
 }
 
 # Runs the tests of a plain "dotnet test". Arguments: the projects.

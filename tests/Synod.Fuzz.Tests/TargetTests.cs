@@ -4,7 +4,6 @@
 namespace Synod.Fuzz.Tests;
 
 /// <summary>The targets of <c>eng/bugs/fuzz.sh</c> keep working while the parsers change.</summary>
-[Trait("Category", "Slow")]
 public sealed class TargetTests
 {
     private static readonly string Findings = Path.Combine(AppContext.BaseDirectory, "Findings");
@@ -26,6 +25,7 @@ public sealed class TargetTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Targets))]
     public void Every_seed_is_accepted(string name)
     {
@@ -36,6 +36,7 @@ public sealed class TargetTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Targets))]
     public void Changed_seeds_reach_a_refusal(string name)
     {
@@ -44,6 +45,7 @@ public sealed class TargetTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Changed_backups_are_restored_or_refused()
     {
         var target = FuzzTargets.Find("backup")!;
