@@ -229,6 +229,7 @@ public class LoadGeneratorTests
     }
 
     [Fact]
+    [Trait("System", "Linux")]
     public async Task The_report_is_one_line_of_JSON_and_a_table()
     {
         await using var server = await TestServer.StartAsync();

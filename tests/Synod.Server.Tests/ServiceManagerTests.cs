@@ -6,6 +6,7 @@ using Synod.Server.Running;
 namespace Synod.Server.Tests;
 
 /// <summary>Reports to systemd, as a service with <c>Type=notify</c>.</summary>
+[Trait("System", "Linux")]
 public sealed class ServiceManagerTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;

@@ -48,6 +48,7 @@ public sealed class OpeningTests
     }
 
     [Fact]
+    [Trait("System", "Linux")]
     [Trait("Category", "System")]
     public async Task A_socket_file_is_served_and_one_left_by_a_killed_process_is_replaced()
     {
