@@ -76,9 +76,8 @@ public sealed class ConsoleApi : IHttpApi
         http.Response.Headers.CacheControl = "no-store";
         return path.Value switch
         {
-            "/console/status" => ServeAsync(http, needsRoot: false, () => Answers.Json(http, Report())),
-            "/console/events" => ServeAsync(
-                http, needsRoot: false, () => _feed.StreamAsync(http, () => _access.IsUserAsync(http))),
+            "/console/status" => ServeProvedAsync(http, () => Answers.Json(http, Report())),
+            "/console/events" => ServeProvedAsync(http, () => _feed.StreamAsync(http, () => _access.IsUserAsync(http))),
             "/console/registers" =>
                 ServeAsync(http, needsRoot: true, () => RegisterPage.ServeAsync(http, _node.Registers)),
             "/console/objects" => ServeAsync(http, needsRoot: true, () => ObjectPage.ServeAsync(http, _node.Groups)),
@@ -97,6 +96,13 @@ public sealed class ConsoleApi : IHttpApi
             _ => _files.TryServe(http, path.Value![1..]),
         };
     }
+
+    /// <summary>Without this wait, the first report would block the thread.</summary>
+    private Task ServeProvedAsync(HttpContext http, Func<Task> serve) => ServeAsync(http, needsRoot: false, async () =>
+    {
+        await _node.CheckStateAsync().ConfigureAwait(false);
+        await serve().ConfigureAwait(false);
+    });
 
     private Task ServeAsync(HttpContext http, bool needsRoot, Func<Task> serve) =>
         _access.ServeAsync(http, needsRoot, _ => serve());

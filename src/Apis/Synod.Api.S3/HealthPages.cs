@@ -18,17 +18,21 @@ internal static class HealthPages
         call.Answer.CacheControl = "no-store";
         if (call.Target.Path == Root + "live")
         {
-            call.Http.Response.StatusCode = node.State.Phase == NodePhase.Stopped ? 503 : 200;
+            call.Http.Response.StatusCode = node.OwnState.Phase == NodePhase.Stopped ? 503 : 200;
             return;
         }
-        var state = await node.CheckStateAsync();
+        var state = await node.CheckOwnStateAsync();
         if (state.Phase != NodePhase.Ready)
         {
             throw S3Exception.Unavailable($"This node is {state.PhaseText}.");
         }
         await call.Catalog.ReadBucketAsync(""); // Fails without a quorum.
-        // The caller asks whether it may stop this node.
-        call.Http.Response.StatusCode =
-            call.Target["maintenance"] == "true" && state.FailuresTolerated == 0 ? 412 : 200;
+        call.Http.Response.StatusCode = 200;
+        if (call.Target["maintenance"] == "true")
+        {
+            // The caller asks whether it may stop this node.
+            var proved = await node.ProveAsync();
+            call.Http.Response.StatusCode = proved.FailuresTolerated == 0 ? 412 : 200;
+        }
     }
 }

@@ -32,6 +32,7 @@ internal static class HostedApis
         own.AddShares(limits.Ledger);
         own.AddLongWrites(keys.Node, groups, options.RefusesLongWrites);
         groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
+        http.BeforeScrape = life.Health.RefreshAsync;
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup);
         life.Checkup.HostFacts = metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options))).Read;
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)

@@ -83,13 +83,16 @@ public sealed class HostedNode
     public IReadOnlyList<Alarm> Alarms => _life.Keys.Observer.AlarmsRaised;
 
     /// <inheritdoc cref="NodeHost.State"/>
-    public NodeState State => _life.Health.State;
+    public NodeState State => _life.Health.Refreshed().State;
 
     /// <summary>What keeps the stores of the cluster below full strength, as this node sees it.</summary>
-    public IReadOnlyList<Weakness> Weaknesses => _life.Health.Weaknesses;
+    public IReadOnlyList<Weakness> Weaknesses => _life.Health.Refreshed().Weaknesses;
 
     /// <summary>What would hurt later, as <c>synod check</c> lists it.</summary>
     internal IReadOnlyList<Finding> Findings => _life.Checkup.Findings;
+
+    /// <summary>Like <see cref="State"/>, for callers that need no count of failures. It causes no probe.</summary>
+    internal NodeState OwnState => _life.Health.State;
 
     internal NodeCheckup Checkup => _life.Checkup;
 
@@ -103,7 +106,12 @@ public sealed class HostedNode
         BackupAsync(destination, new AuditClient(Authenticator.Audit, "application", null, ""), cancellationToken);
 
     /// <inheritdoc cref="NodeHost.CheckStateAsync"/>
-    public Task<NodeState> CheckStateAsync() => Task.Run(_life.Health.CheckAsync);
+    public Task<NodeState> CheckStateAsync() => Task.Run(async () =>
+    {
+        await _life.Health.CheckAsync().ConfigureAwait(false);
+        await _life.Health.RefreshAsync().ConfigureAwait(false);
+        return OwnState;
+    });
 
     /// <summary>Creates the context for the clients of an API, and publishes its request metrics.</summary>
     /// <param name="api">The name of the API in metrics and memory shares, such as <c>redis</c>.</param>
@@ -129,6 +137,12 @@ public sealed class HostedNode
 
     /// <summary>Round trips to a peer, sampled once a second.</summary>
     public DurationHistogram RoundTripsTo(NodeId peer) => _roundTrips.TimesOf(peer);
+
+    /// <inheritdoc cref="NodeHealth.CheckAsync"/>
+    internal Task<NodeState> CheckOwnStateAsync() => Task.Run(_life.Health.CheckAsync);
+
+    /// <inheritdoc cref="NodeHealth.ProveAsync"/>
+    internal Task<NodeState> ProveAsync() => Task.Run(_life.Health.ProveAsync);
 
     internal Task<BackupSummary> BackupAsync(Stream destination, AuditClient client, CancellationToken cancellation) =>
         client.RunAsync(

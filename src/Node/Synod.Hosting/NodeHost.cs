@@ -45,8 +45,14 @@ public sealed class NodeHost : IAsyncDisposable
     /// <summary>Completes with the reason when the node has stopped serving because of a fault.</summary>
     public Task<string> Faulted => _life.Faulted;
 
-    /// <summary>The state of the node with all its stores.</summary>
-    public NodeState State => _life.Health.State;
+    /// <summary>
+    /// The state of the node with all its stores. Unless the members have recently proved that they can do the work,
+    /// it asks them, and waits up to 400 ms.
+    /// </summary>
+    public NodeState State => _hosted.State;
+
+    /// <inheritdoc cref="HostedNode.OwnState"/>
+    internal NodeState OwnState => _hosted.OwnState;
 
     /// <summary>Whether the node belongs to a cluster and knows its leader.</summary>
     public bool HasLeader => _hosted.Node.Status is { Serving: true } status && status.Leader != NodeId.None;

@@ -5,6 +5,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.KeyValue.Alarms;
+using Synod.Node.Proofs;
 using Synod.Node.Stores;
 using Synod.Node.Strength;
 using Synod.Paxos;
@@ -27,25 +28,34 @@ internal sealed class NodeHealth
     private readonly StoreContext _context;
     private readonly HostedStores _stores;
     private readonly StateMachineNode _keys;
+    private readonly NodeProofs _proofs;
 
-    public NodeHealth(StoreContext context, HostedStores stores) =>
-        (_context, _stores, _keys) = (context, stores, context.Keys.Node);
+    public NodeHealth(StoreContext context, HostedStores stores, NodeProofs proofs)
+    {
+        _context = context;
+        _stores = stores;
+        _keys = context.Keys.Node;
+        _proofs = proofs;
+    }
 
-    /// <summary>The present state. Any thread may read it.</summary>
+    /// <summary>
+    /// The present state. It causes no probe, so it allows a failure only after a recent question, such as
+    /// <see cref="ProveAsync"/>. Any thread may read it.
+    /// </summary>
     public NodeState State
     {
         get
         {
+            var verdict = _proofs.Current;
             var state = NodeState.Of(
                 _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
-                _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null);
-            // Two voters without a link are no majority together, so one of them does not count.
-            var connected = Math.Max(0, state.FailuresTolerated - MissingLinks.Count);
-            return state with { FailuresTolerated = Math.Min(connected, Content?.FailuresTolerated ?? connected) };
+                _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null,
+                members => verdict?.Able(members) ?? []);
+            return Content?.FailuresTolerated is { } disks && disks < state.FailuresTolerated
+                ? state with { FailuresTolerated = disks }
+                : state;
         }
     }
-
-    public UnheardVoters Unheard { get; } = new();
 
     /// <summary>
     /// Whether this member's settings could found a second cluster after the loss of its disk. A fixed cluster of one
@@ -60,10 +70,6 @@ internal sealed class NodeHealth
     /// <summary>The page <c>/readyz</c> fails for this alarm, although the copies are complete.</summary>
     private bool HasCorruptionAlarm =>
         _context.Keys.Observer.AlarmsRaised.Any(static alarm => alarm.Kind == AlarmKind.Corrupt);
-
-    private List<(MemberEntry One, MemberEntry Other)> MissingLinks => StrengthRules.MissingLinks(
-        _keys.Membership.List?.Members ?? [],
-        member => _keys.LastHeartbeatOf(member) is null ? null : _context.Links.Reports.FactsOf(member)?.Unheard);
 
     private (string Store, ContentReport Content)? Placed
     {
@@ -85,14 +91,18 @@ internal sealed class NodeHealth
     {
         get
         {
+            if (_keys.Membership.List is not { } list)
+            {
+                return [];
+            }
             var own = OwnReports();
-            var stores = own.ConvertAll(static report => report.Store);
-            return _keys.Membership.List is not { } list ? [] :
+            var reported = StrengthRules.Weaknesses(
+                list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
+                own.ConvertAll(static report => report.Store), Reports, _keys.Membership.DelaysChanges?.Text);
+            return
             [
-                .. StrengthRules.Weaknesses(
-                    list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0, stores, Reports,
-                    _keys.Membership.DelaysChanges?.Text),
-                .. MissingLinks.Select(link => StrengthRules.OfMissingLink(link.One, link.Other, stores)),
+                .. reported,
+                .. _proofs.Current is { } verdict ? MissingProofs.Explain(verdict, list, reported) : [],
                 .. Placed is var (store, content) ? StrengthRules.OfShares(list.Members, store, content, Reports) : [],
             ];
 
@@ -107,7 +117,7 @@ internal sealed class NodeHealth
         .Select(static member => member.PublicId);
 
     /// <summary>
-    /// The state for a probe. A joining node gets a moment, because it often lacks only one round trip.
+    /// The state for /readyz. A joining node gets a moment, because it often lacks only one round trip.
     /// </summary>
     public async Task<NodeState> CheckAsync()
     {
@@ -120,13 +130,31 @@ internal sealed class NodeHealth
         return state;
     }
 
-    /// <summary>Takes a sample for <see cref="Unheard"/>.</summary>
-    public void LookAtLinks() => Unheard.Take(
-        _context.Machine.Now,
-        [
-            .. (_keys.Membership.List?.Voters.Voters ?? [])
-                .Where(voter => voter != _keys.Status.Self && _keys.LastHeartbeatOf(voter) is null),
-        ]);
+    /// <summary>The state with new proofs of the members. A fault delays it by up to three seconds.</summary>
+    public async Task<NodeState> ProveAsync()
+    {
+        await _proofs.AskAsync();
+        return State;
+    }
+
+    /// <summary>
+    /// Like <see cref="ProveAsync"/>, for a health check or a scrape. It waits only briefly, because a slow answer
+    /// would take a sound node out of its load balancer.
+    /// </summary>
+    public async Task RefreshAsync()
+    {
+        if (_proofs.RefreshAsync() is { IsCompleted: false } verdict)
+        {
+            await Task.WhenAny(verdict, _context.Machine.DelayAsync(_proofs.ShortWaitLeft));
+        }
+    }
+
+    /// <summary>Like <see cref="RefreshAsync"/>, for a property or a gauge.</summary>
+    public NodeHealth Refreshed()
+    {
+        _context.Machine.Wait(_proofs.RefreshAsync(), _proofs.ShortWaitLeft);
+        return this;
+    }
 
     public void Measure(Meters meters)
     {
@@ -141,8 +169,8 @@ internal sealed class NodeHealth
             "synod_apply_stalled", () => CountStalled(StalledPart.Apply),
             description: "Stores whose apply thread is blocked, or five seconds behind.");
         meter.CreateObservableGauge(
-            "synod_node_failures_tolerated", () => (long)State.FailuresTolerated,
-            description: "The ready voters that can fail while the others remain a majority.");
+            "synod_node_failures_tolerated", () => (long)Refreshed().State.FailuresTolerated,
+            description: "The proved voters that can fail while the others remain a majority.");
         meter.CreateObservableGauge(
             "synod_node_can_found_again", () => CanFoundAgain ? 1L : 0,
             description: "1 while this member's settings could found a second cluster after the loss of its disk.");
@@ -153,14 +181,12 @@ internal sealed class NodeHealth
 
     /// <summary>The reports of a peer's copies that are not sound; null if it does not answer.</summary>
     public IReadOnlyList<CopyReport>? ReportsOf(NodeId peer) =>
-        _context.Links.Reports.ReportsOf(peer) is var reports && (reports.Count > 0
-            || _keys.LastHeartbeatOf(peer) is not null || _keys.Membership.BeforeChange?.Contains(peer) == true)
+        _context.Links.Reports.ReportsOf(peer) is var reports && (reports.Count > 0 || _context.Hears(peer))
             ? reports
             : _context.Links.Copies.Contains(peer) ? CopyReport.OfWaitingCopy : null;
 
     /// <summary>The reports of all copies of this node.</summary>
-    public List<CopyReport> OwnReports() =>
-        LineBacklog.AddTo(_stores.Statuses.Select(OwnReport), _keys.Membership.List, _context.Links.Peers.BacklogFrom);
+    public List<CopyReport> OwnReports() => [.. _stores.Statuses.Select(OwnReport)];
 
     private long CountStalled(StalledPart part) =>
         _stores.Entries.ToArray().LongCount(entry => _stores.Stalls.PartOf(entry.Name) == part);
@@ -192,7 +218,8 @@ internal sealed class NodeHealth
 
     private IEnumerable<Measurement<long>> MeasureWeaknesses()
     {
-        var weak = Weaknesses.SelectMany(static each => each.Stores, static (each, store) => (store, each)).ToList();
+        var weak = Refreshed().Weaknesses
+            .SelectMany(static each => each.Stores, static (each, store) => (store, each)).ToList();
         var strong = _stores.Statuses.Select(static own => own.Store.Text).Except(weak.Select(static w => w.store));
         return weak.Select(static w => new Measurement<long>(
                 1, new("store", w.store), new("member", w.each.Member), new("cause", w.each.Cause),

@@ -4,6 +4,7 @@ using Synod.Node.Checkup;
 using Synod.Node.Cluster;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Keys;
 
@@ -24,11 +25,13 @@ internal sealed class NodeLife : IAsyncDisposable
     public NodeLife(StoreContext context, HostedStores stores, MemberDiscovery discovery, OpenParts parts)
     {
         (Context, Stores, _discovery, _parts) = (context, stores, discovery, parts);
-        Health = new NodeHealth(context, stores);
+        Proofs = parts.Add(new NodeProofs(context, stores));
+        context.Board.Proofs = Proofs;
+        Health = new NodeHealth(context, stores, Proofs);
         Checkup = new NodeCheckup(context, stores.Stalls, Health);
         context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
         {
-            Health.LookAtLinks();
+            Proofs.RenewIfSlow();
             Checkup.LogClocks();
         });
         _backup = new NodeBackup(context, stores, Health);
@@ -37,6 +40,8 @@ internal sealed class NodeLife : IAsyncDisposable
     public StoreContext Context { get; }
 
     public HostedStores Stores { get; }
+
+    public NodeProofs Proofs { get; }
 
     public NodeHealth Health { get; }
 
@@ -66,6 +71,7 @@ internal sealed class NodeLife : IAsyncDisposable
         WarnOfFounding();
         Context.Board.ListChanged += WarnOfFounding;
         Stores.Start();
+        Proofs.Start();
     }
 
     /// <inheritdoc cref="NodeBackup.WriteAsync(Stream, CancellationToken)"/>

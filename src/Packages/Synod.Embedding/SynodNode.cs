@@ -185,7 +185,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     {
         var host = _host ?? throw new BackupException(Problem ?? $"the node {Name} is starting");
         using var patience = new CancellationTokenSource(_options.RequestTimeout);
-        while (host.State.Phase is not (NodePhase.Ready or NodePhase.Stopped) && !patience.IsCancellationRequested)
+        while (host.OwnState.Phase is not (NodePhase.Ready or NodePhase.Stopped) && !patience.IsCancellationRequested)
         {
             await Task.Delay(PollEvery, cancellationToken).ConfigureAwait(false);
         }

@@ -7,6 +7,7 @@ using Synod.Registers.Messages;
 using Synod.Registers.Repair;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
+using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 
 namespace Synod.Registers;
@@ -113,6 +114,9 @@ public sealed class RegisterNode : IRegisterNode
 
     /// <summary>The last record of the journal, and the last durable one. Any thread may sample them.</summary>
     internal (ulong Asked, ulong Durable) Records => (_storage.Records.LastRecord, _storage.Records.PersistedUpTo);
+
+    /// <summary>Null before the start.</summary>
+    internal Journal? Journal => _storage.Journal;
 
     /// <summary>The registers of this node's acceptor. Read them between turns of the core actor.</summary>
     internal RegisterTable Table => _storage.Table;

@@ -73,6 +73,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
         if (waits && !staysLearner)
         {
             await AwaitVoteAsync(name).ConfigureAwait(false);
+            await AwaitCopiesAsync(name).ConfigureAwait(false);
         }
     }
 
@@ -135,10 +136,14 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
 
     private static EtcdException Refusal(string why) => new(StatusCode.FailedPrecondition, RequestOutcome.NotDone, why);
 
-    /// <summary>Asks the members in turn, except one that leaves. Returns null if none reports shares.</summary>
-    private async Task<ContentState?> ReadContentAsync(Member leaving)
+    /// <summary>Returns null if no member reports shares.</summary>
+    private async Task<ContentState?> ReadContentAsync(Member leaving) =>
+        (await ReadStateAsync(leaving).ConfigureAwait(false))?.Content;
+
+    /// <summary>Asks the members in turn, except one that leaves. Returns null if none of them serves.</summary>
+    private async Task<MemberState?> ReadStateAsync(Member? leaving = null)
     {
-        var urls = (await CurrentAsync().ConfigureAwait(false)).Where(member => member.ID != leaving.ID)
+        var urls = (await CurrentAsync().ConfigureAwait(false)).Where(member => member.ID != leaving?.ID)
             .SelectMany(static member => member.ClientURLs)
             .Select(static url => Uri.TryCreate(url, UriKind.Absolute, out var endpoint) ? endpoint : null);
         foreach (var endpoint in client.Endpoints.Union(urls.OfType<Uri>()))
@@ -146,7 +151,7 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
             if (await client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation).ConfigureAwait(false)
                 is { Phase: "ready" or "joining" } state)
             {
-                return state.Content;
+                return state;
             }
         }
         return null;
@@ -174,7 +179,26 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
                 ? $"Waiting until {name} has started and copied the keys ..."
                 : $"{name} has the keys. Waiting until it votes ...").ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// A voter gets its registers and chunks after its vote. An operator may stop another member after this wait.
+    /// </summary>
+    private async Task AwaitCopiesAsync(string name)
+    {
+        var weaknesses = (await ReadStateAsync().ConfigureAwait(false))?.WeaknessesOf(name);
+        // A full disk and lost chunks need the operator, and not time.
+        while (weaknesses?.Exists(static each => each.Cause is not ("disk_full" or "chunks_missing")) == true)
+        {
+            await WaitAsync($"Waiting for {weaknesses[0].Text}").ConfigureAwait(false);
+            weaknesses = (await ReadStateAsync().ConfigureAwait(false))?.WeaknessesOf(name) ?? weaknesses;
+        }
         output.WriteLine($"{name} votes.");
+        if (weaknesses is null)
+        {
+            output.WriteLine("Its copies may be incomplete. Stop no other member before synod status allows it.");
+        }
+        weaknesses?.ForEach(each => output.WriteLine($"It is not a full copy yet: {each.Text}"));
     }
 
     private Task WaitAsync(string progress)
@@ -207,7 +231,8 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
             }
             catch (EtcdException e) when (e.Message.Contains("still in progress", StringComparison.Ordinal))
             {
-                await WaitAsync("Waiting until the previous change is complete ...").ConfigureAwait(false);
+                await WaitAsync("Waiting until the previous change is complete, and the voters have every store ...")
+                    .ConfigureAwait(false);
             }
             catch (EtcdException e) when (e.Message.Contains("not enough started", StringComparison.Ordinal))
             {

@@ -34,9 +34,17 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
 
     /// <summary>The cause of a member that runs, but is below full strength; otherwise null.</summary>
-    public string? CauseOf(string member) => Weaknesses is not { ValueKind: JsonValueKind.Array } all ? null
-        : all.EnumerateArray().Where(each => each.GetProperty("member").ValueEquals(member))
-            .Select(static each => each.GetProperty("cause").GetString()).FirstOrDefault(static c => c != "down");
+    public string? CauseOf(string member) =>
+        WeaknessesOf(member).Select(static each => each.Cause).FirstOrDefault(static cause => cause != "down");
+
+    /// <summary>The weaknesses of one member.</summary>
+    public List<(string? Cause, string? Text)> WeaknessesOf(string member) =>
+        Weaknesses is not { ValueKind: JsonValueKind.Array } all ? [] :
+        [
+            .. from each in all.EnumerateArray()
+               where each.GetProperty("member").ValueEquals(member)
+               select (each.GetProperty("cause").GetString(), each.GetProperty("text").GetString()),
+        ];
 
     public static MemberState Read(JsonElement page) => new(
         page.GetProperty("state").GetString() ?? "", page.GetProperty("problem").GetString() ?? "",

@@ -23,7 +23,10 @@ internal static class MemberCommand
         var name = new Argument<string>("name") { Description = "The name of the new member." };
         var url = new Argument<string>("peer-url") { Description = "Where the other members reach it." };
         var learner = new Option<bool>("--learner") { Description = "It gets no vote until synod member promote." };
-        var wait = new Option<bool>("--wait") { Description = "Show the progress until the member votes." };
+        var wait = new Option<bool>("--wait")
+        {
+            Description = "Show the progress until the member votes and has a copy of every store.",
+        };
         var command = new Command("member", "List, add, promote, remove, replace or move members.")
         {
             Bound(new("list", "Print the members."), (_, members) => members.ListAsync(), isChange: false),

@@ -50,7 +50,7 @@ internal sealed class ReportedNode(ServiceManager manager) : IAsyncDisposable
     }
 
     private void Begin() => _reports ??= new ServiceReports(
-        manager, () => _node?.State.Phase == NodePhase.Ready, () => _node?.TimeSinceProgress ?? TimeSpan.Zero,
+        manager, () => _node?.OwnState.Phase == NodePhase.Ready, () => _node?.TimeSinceProgress ?? TimeSpan.Zero,
         TimeProvider.System)
     {
         Detail = () => (_node is { HasLeader: true } node ? node.State.ToString() : _search)?.ReplaceLineEndings(" "),

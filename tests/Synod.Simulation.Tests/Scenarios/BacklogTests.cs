@@ -19,17 +19,18 @@ public sealed class BacklogTests
     {
         var (leader, far) = (cluster.Leader, cluster.Follower);
         var meter = await FillLineAsync(cluster, leader, far);
-        while (meter.Seconds() < 11)
+        while (meter.Seconds() < 9)
         {
+            var states = await Task.WhenAll(cluster.Members.Select(member => member.Process!.Life.Health.ProveAsync()));
+            Assert.All(states, static state => Assert.Equal(0, state.FailuresTolerated));
             Assert.All(cluster.Members, member => Assert.Matches(
-                $@"^keys.* on {far.Settings.Name}: the line from {leader.Settings.Name} has a backlog of \d+ s\. "
-                    + "Wait, and stop no other member",
+                $@"^keys.* on {far.Settings.Name}: the line from {leader.Settings.Name} has a backlog of more than two "
+                    + @"seconds\. Wait, and stop no other member",
                 Assert.Single(member.Process!.Life.Health.Weaknesses).Text));
             await cluster.World.Routines.DelayAsync(1000);
         }
         Assert.True(await cluster.World.Routines.UntilAsync(
-            TimeSpan.FromSeconds(8), () => leader.Process!.Life.Health.Weaknesses.Count == 0));
-
+            TimeSpan.FromSeconds(10), () => leader.Process!.FailuresTolerated == 1));
         NearOf(cluster, leader, far).Stop();
         meter = cluster.Measure();
         Assert.True(await cluster.WriteAsync(leader, 100));

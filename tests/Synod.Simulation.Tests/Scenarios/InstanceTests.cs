@@ -107,7 +107,8 @@ public sealed class InstanceTests
             await tools.Members[0].TerminateAsync();
             tools.Members.RemoveAt(0);
 
-            Assert.All(tools.Members, static each => Assert.Equal(0, each.Process!.State.FailuresTolerated));
+            var states = await Task.WhenAll(tools.Members.Select(static m => m.Process!.Life.Health.ProveAsync()));
+            Assert.All(states, static state => Assert.Equal(0, state.FailuresTolerated));
             tools.Members.Add(removed);
             removed.Start();
             await tools.ReadyAsync(removed);
@@ -122,5 +123,5 @@ public sealed class InstanceTests
 
     private static Task HasFullStrengthAsync(OperatorTools tools) => tools.UntilAsync(
         static () => "no full strength",
-        () => tools.Members.TrueForAll(static each => each.IsReady && each.Process!.State.FailuresTolerated == 1));
+        () => tools.Members.TrueForAll(static each => each.IsReady && each.Process!.FailuresTolerated == 1));
 }

@@ -154,7 +154,7 @@ public sealed class NodeLifeTests
             tools.Start(tools.Members[2], [StoreName.Registers]);
 
             await tools.UntilAsync(static () => "no full strength", () => tools.Members.TrueForAll(
-                static member => member.IsReady && member.Process!.State.FailuresTolerated == 1));
+                static member => member.IsReady && member.Process!.FailuresTolerated == 1));
             await tools.ProgressAsync();
         });
 

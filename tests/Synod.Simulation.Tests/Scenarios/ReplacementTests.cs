@@ -244,7 +244,7 @@ public sealed class ReplacementTests
             stopped.ForEach(member => tools.Start(member, [StoreName.Registers]));
 
             await tools.UntilAsync(static () => "no full strength", () => tools.Members.TrueForAll(
-                static member => member.IsReady && member.Process!.State.FailuresTolerated == 1));
+                static member => member.IsReady && member.Process!.FailuresTolerated == 1));
             await tools.ProgressAsync();
         });
 

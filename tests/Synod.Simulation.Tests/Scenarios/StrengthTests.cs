@@ -52,17 +52,17 @@ public sealed class StrengthTests
             var followers = tools.Members.FindAll(member => member != leader);
             var (one, other) = (followers[0].Index, followers[1].Index);
             var asked = leader.Process!.Life.Health;
-            await tools.UntilAsync(static () => "no failure is allowed", () => asked.State.FailuresTolerated == 1);
+            await tools.UntilAsync(static () => "no failure is allowed", () => leader.Process.FailuresTolerated == 1);
 
             world.Network[one, other].IsCut = world.Network[other, one].IsCut = true;
             await world.Routines.DelayAsync(7000);
 
-            Assert.Equal(0, asked.State.FailuresTolerated);
+            Assert.Equal(0, (await asked.ProveAsync()).FailuresTolerated);
             Assert.StartsWith(
                 $"keys on n{one + 1}: it has no connection to n{other + 1}", Assert.Single(asked.Weaknesses).Text);
             world.Network.HealAll();
             await AllSayAsync(tools, "");
-            Assert.Equal(1, asked.State.FailuresTolerated);
+            Assert.Equal(1, (await asked.ProveAsync()).FailuresTolerated);
         });
 
     [Fact]
@@ -174,7 +174,8 @@ public sealed class StrengthTests
             {
                 foreach (var process in staying)
                 {
-                    Assert.True(process.State.FailuresTolerated == 1, $"{process.State}: {world.Describe()}");
+                    var state = await process.Life.Health.ProveAsync();
+                    Assert.True(state.FailuresTolerated == 1, $"{state}: {world.Describe()}");
                     Assert.All(process.Life.Health.Weaknesses, static each => Assert.Equal("n4", each.Member));
                 }
             }
@@ -214,7 +215,8 @@ public sealed class StrengthTests
         var views = tools.Members.Where(static member => member.IsOn).Select(static member =>
             member.Process is not { IsServing: true } process ? "no answer" : string.Join(
                 "; ",
-                process.Life.Health.Weaknesses.Select(w => $"{string.Join(' ', w.Stores)} on {w.Member}: {w.Cause}")));
+                process.Life.Health.Refreshed().Weaknesses
+                    .Select(w => $"{string.Join(' ', w.Stores)} on {w.Member}: {w.Cause}")));
         return tools.UntilAsync(
             () => $"[{string.Join("] [", views)}] instead of [{expected}]", () => views.All(view => view == expected));
     }

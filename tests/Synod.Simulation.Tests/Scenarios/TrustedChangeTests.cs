@@ -79,13 +79,14 @@ public sealed class TrustedChangeTests
             await world.Routines.DelayAsync(10_000);
 
             Assert.Equal(4, asked.Process!.Find(NodeWorld.Group)!.Log!.Membership.List!.Voters.Voters.Count);
+            await asked.Process.Life.Health.ProveAsync();
             Assert.False(AllowsFailure(asked));
 
             tools.Start(wiped);
             await tools.UntilAsync(static () => "no failure is allowed", () => AllowsFailure(asked));
         });
 
-    private static bool AllowsFailure(NodeMachine member) => member.Process!.State.FailuresTolerated > 0;
+    private static bool AllowsFailure(NodeMachine member) => member.Process!.FailuresTolerated > 0;
 
     private static MemberEntry EntryOf(OperatorTools tools, NodeMachine machine) =>
         tools.List!.Members.Single(member => member.Name == machine.Settings.Name);

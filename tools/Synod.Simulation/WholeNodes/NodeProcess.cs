@@ -62,6 +62,9 @@ internal sealed class NodeProcess : ILoggerFactory
 
     public NodeState State => Life.Health.State;
 
+    /// <summary>As a gauge shows it: reading causes the proofs, and a later read has them.</summary>
+    public int FailuresTolerated => Life.Health.Refreshed().State.FailuresTolerated;
+
     public StoreAt? Find(StoreName name) => Life.Stores.Find(name) is { } store ? new StoreAt(this, store) : null;
 
     /// <summary>How often the node has logged a message of <see cref="NodeLog"/> or another such class.</summary>

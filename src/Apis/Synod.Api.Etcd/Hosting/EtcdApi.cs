@@ -92,7 +92,7 @@ public sealed class EtcdApi : IHttpApi
             WatchBacklogsBytesMax = node.Memory.WatchBacklogsBytesMax,
             Origin = () => node.Node.Node.Membership.List?.Origin ?? 0,
             IsStalled = () => node.AreKeysStalled,
-            FaultElsewhere = () => node.State.Stores.FirstOrDefault(
+            FaultElsewhere = () => node.OwnState.Stores.FirstOrDefault(
                 static status => status.Condition == StoreCondition.Stopped) switch
             {
                 null => null,
@@ -100,7 +100,7 @@ public sealed class EtcdApi : IHttpApi
                 var group => $"STORE STOPPED: {group}",
             },
             CheckStoresAsync = async () =>
-                await node.CheckStateAsync().ConfigureAwait(false) is { Problem: not null } state
+                await node.CheckOwnStateAsync().ConfigureAwait(false) is { Problem: not null } state
                     ? state.ToString()
                     : null,
         };

@@ -68,7 +68,8 @@ internal sealed class ClusterService(GrpcService service, INode node, ApiIdentit
             MemberRefusal.LearnerNotReady => "can only promote a learner member which is in sync with leader",
             MemberRefusal.QuorumNeedsMember => "re-configuration failed due to not enough started members",
             MemberRefusal.TooManyMembers => "a cluster has at most 31 members at a time, and 255 in its life",
-            _ => "the previous change of members is still in progress; try again later",
+            _ => "the previous change of members is still in progress, or the other voters have not proved that they "
+                + "have and serve every store (see synod status); try again later",
         }),
     };
 

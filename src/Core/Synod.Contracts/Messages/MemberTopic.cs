@@ -25,4 +25,7 @@ internal enum MemberTopic : byte
 
     /// <summary>The sender's copies that are not sound, its clock, and the facts for <c>synod check</c>.</summary>
     Facts = 9,
+
+    /// <summary>The question whether a member can do the work, its probes, and its answer.</summary>
+    Proofs = 10,
 }

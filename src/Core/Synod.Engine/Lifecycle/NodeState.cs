@@ -43,7 +43,14 @@ public sealed record NodeState(
     /// <param name="board">The board of group 0.</param>
     /// <param name="stores">The keys, then all other stores of the cluster.</param>
     /// <param name="fault">Why the node has stopped, or null.</param>
-    public static NodeState Of(NodeId self, MemberBoard board, IReadOnlyList<StoreStatus> stores, string? fault)
+    public static NodeState Of(NodeId self, MemberBoard board, IReadOnlyList<StoreStatus> stores, string? fault) =>
+        Of(self, board, stores, fault, static members => [.. members]);
+
+    /// <inheritdoc cref="Of(NodeId, MemberBoard, IReadOnlyList{StoreStatus}, string)"/>
+    /// <remarks>The last argument selects the members that have proved that they can do the work.</remarks>
+    internal static NodeState Of(
+        NodeId self, MemberBoard board, IReadOnlyList<StoreStatus> stores, string? fault,
+        Func<IEnumerable<NodeId>, List<NodeId>> able)
     {
         if (fault is not null)
         {
@@ -60,47 +67,8 @@ public sealed record NodeState(
             : troubled.Count == 0 ? (NodePhase.Ready, null)
             : (troubled.TrueForAll(static store => store.Condition == StoreCondition.Incomplete)
                 ? NodePhase.Joining : NodePhase.Degraded, string.Join("; ", troubled));
-        var failures = board.Groups.Prepend(board).Min(log => FailuresBeforeChange(list, log));
-        return new NodeState(phase, problem, stores, Math.Min(failures, FailuresOf(list, board, self, phase)));
+        return new NodeState(phase, problem, stores, new SpareVoters(list, board, able).Count(self, phase));
     }
-
-    /// <summary>
-    /// A log needs the voters of its last leader until those of the list have one. A group may not have followed the
-    /// list yet, and a power failure can take any log back to these voters.
-    /// </summary>
-    private static int FailuresBeforeChange(MemberList list, MemberBoard log) =>
-        log.RecentView?.List.Voters is { } led && !led.Voters.SequenceEqual(list.Voters.Voters)
-            ? BeyondMajority(led, [.. PresentIn(log)])
-            : int.MaxValue;
-
-    /// <summary>
-    /// An added voter counts for the majority before its copies are complete, if the earlier voters have enough.
-    /// </summary>
-    private static int FailuresOf(MemberList list, MemberBoard board, NodeId self, NodePhase phase)
-    {
-        var catalogue = board.Catalogue;
-        var running = PresentIn(board).Where(voter => voter == self
-            ? phase is NodePhase.Ready or NodePhase.Joining
-            : catalogue.IsRunningOn(voter)).ToList();
-        var ready = running.FindAll(voter => voter == self ? phase == NodePhase.Ready : catalogue.IsReadyOn(voter));
-        var ofEarlier = list.PreviousVoters is { } earlier && earlier.Voters.All(list.Voters.IsVoter)
-            ? Math.Min(BeyondMajority(earlier, ready), BeyondMajority(list.Voters, [.. running.Union(Added(earlier))]))
-            : 0;
-        return Math.Max(ofEarlier, BeyondMajority(list.Voters, ready));
-
-        // A member gets its vote only if it keeps up. This node can have the list before a heartbeat that shows that.
-        IEnumerable<NodeId> Added(Configuration before) =>
-            board.BeforeChange is null && board.View?.List.Number == list.Number
-                ? []
-                : list.Voters.Voters.Where(voter => !before.IsVoter(voter) && catalogue.IsRunningOn(voter));
-    }
-
-    /// <summary>A voter that has asked to stop with its vote is still connected, but can end at any moment.</summary>
-    private static IEnumerable<NodeId> PresentIn(MemberBoard log) =>
-        log.ReadyVoters.Union(log.BeforeChange ?? []).Except((log.Followed ?? log).Pausing);
-
-    private static int BeyondMajority(Configuration voters, List<NodeId> members) =>
-        Math.Max(0, members.Count(voters.IsVoter) - (voters.Voters.Count / 2) - 1);
 
     /// <summary>Whether a member counts as ready without a vote.</summary>
     /// <param name="first">The board of group 0.</param>

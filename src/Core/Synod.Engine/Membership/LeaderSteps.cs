@@ -47,7 +47,7 @@ internal static class LeaderSteps
                 && view.HasLeftAllGroups(member) => view.List.Without(member),
             _ => null,
         })
-        .FirstOrDefault(static next => next is not null);
+        .FirstOrDefault(next => next is not null && view.Allows(next));
 
     /// <summary>In other groups: takes one step towards the members of group 0. Members join before others leave.</summary>
     private static MemberList? Follow(MembershipView view, MemberList target)

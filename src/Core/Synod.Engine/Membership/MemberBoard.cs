@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Proofs;
 
 namespace Synod.Engine.Membership;
 
@@ -158,6 +159,9 @@ public sealed class MemberBoard
         get => Volatile.Read(ref field);
         internal set => Volatile.Write(ref field, value);
     }
+
+    /// <summary>In group 0 of a whole node: the host sets it before the first turn. Otherwise null.</summary>
+    internal IProofSource? Proofs { get; set; }
 
     internal bool IsStopping => _isStopping;
 

@@ -53,7 +53,7 @@ public enum MemberRefusal
     /// <summary>The member votes already.</summary>
     NotLearner,
 
-    /// <summary>The learner is not connected, or it is far behind.</summary>
+    /// <summary>The learner is not connected, is far behind, or has not proved that it can do the work.</summary>
     LearnerNotReady,
 
     /// <summary>The other connected voters would be no quorum.</summary>
@@ -62,7 +62,7 @@ public enum MemberRefusal
     /// <summary>The cluster has the most members.</summary>
     TooManyMembers,
 
-    /// <summary>The registers or a group have not completed the previous change.</summary>
+    /// <summary>A store has not completed the previous change, or the voters lack their proofs.</summary>
     ChangeInProgress,
 
     /// <summary>Unused: the handshake refuses a version of Synod that cannot change members.</summary>

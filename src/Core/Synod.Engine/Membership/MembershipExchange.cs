@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Log;
+using Synod.Engine.Proofs;
 using Synod.Paxos;
 using Synod.Storage.Identity;
 
@@ -22,6 +23,7 @@ internal sealed class MembershipExchange
     private readonly OperatorChanges _changes;
     private readonly ChangeProgress _progress;
     private readonly ChangeWatch _watch;
+    private readonly ChangeGate _gate;
     private readonly ReleaseGuard _releases = new();
 
     /// <summary>Null in groups other than 0.</summary>
@@ -44,7 +46,8 @@ internal sealed class MembershipExchange
         {
             (_presence, _board.HasSettled) = (new PresenceTracker(node.Options, autopilot, _board, node.Peers), false);
         }
-        _changes = new OperatorChanges(node, (now, list) => Propose(now, list, host.WayToLeader));
+        _gate = new ChangeGate(_board, node.Options.Replica.HeartbeatInterval);
+        _changes = new OperatorChanges(node, _gate, (now, list) => Propose(now, list, host.WayToLeader));
         Reconfigured();
     }
 
@@ -202,8 +205,24 @@ internal sealed class MembershipExchange
         _changes.Turn(now, view);
         _presence?.Count(now, view);
         // Without the list of group 0, another group would take the steps of group 0.
-        if (_host.IsLeading && view is not null && (_board.Followed is null || view.Target is not null)
-            && LeaderSteps.Next(view) is { } next)
+        if (_host.IsLeading && view is not null && (_board.Followed is null || view.Target is not null))
+        {
+            TakeLeaderStep(now, view);
+        }
+    }
+
+    /// <summary>Only a promotion needs a proof. A voter that has lost its disk, or is stopped, goes anyway.</summary>
+    private void TakeLeaderStep(Instant now, MembershipView view)
+    {
+        if (LeaderSteps.Next(view) is not { } next)
+        {
+            return;
+        }
+        if (view.AddsVoter(next) && _gate.RefusalOf(now, view.List, next) is not null)
+        {
+            _gate.AskFor(now, view.List, next);
+        }
+        else
         {
             Propose(now, next, _host.Leader);
         }
@@ -225,6 +244,7 @@ internal sealed class MembershipExchange
                 isChanging && (holders is null || stores.NeedsPreviousVoters(list, StoreName.Objects)),
             ChunkHolders = isChanging ? holders ?? [] : null,
             Content = _board.Content is { } content && content.Under == list.Number ? content : null,
+            Verdict = _gate.FreshAt(now),
             Target = _board.Followed?.List,
             Presence = _presence?.Presence,
         };

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Engine.Membership;
@@ -38,10 +39,16 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>In group 0: what the autopilot knows; null if the members change only on request.</summary>
     public PresenceView? Presence { get; init; }
 
-    /// <summary>Whether a learner runs all stores, and could vote in all logs that have a leader.</summary>
+    /// <summary>In group 0: see <see cref="ChangeGate.FreshAt"/>.</summary>
+    public MemberVerdict? Verdict { get; init; }
+
+    /// <summary>
+    /// Whether a learner runs all stores, could vote in all logs that have a leader, and has not just failed its proof.
+    /// </summary>
     public bool IsReady(MemberEntry member) =>
         KeepingUp.Contains(member.Id) && !Stores.IsLackedBy(member.Id)
-        && Groups.All(group => group?.KeepingUp.Contains(member.Id) != false);
+        && Groups.All(group => group?.KeepingUp.Contains(member.Id) != false)
+        && (Verdict?.Of(member.Id) is null || Verdict.CanJoin(member.Id, List.Voters.Voters));
 
     /// <summary>Whether the other voters that keep up are a majority of so many voters.</summary>
     public bool HasQuorumWithout(MemberEntry member, int voters) =>
@@ -71,5 +78,8 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// </summary>
     public bool Allows(MemberList next) =>
         next.Origin == List.Origin && (next.Voters.Number == List.Voters.Number
-            || (!AreRegistersChanging && KeepingUp.Count(next.Voters.IsVoter) > next.Voters.Voters.Count / 2));
+            || (!AreRegistersChanging && KeepingUp.Count(next.Voters.IsVoter) > next.Voters.Voters.Count / 2
+                && !(AddsVoter(next) && Verdict?.AwaitsCopies(List.Voters.Voters) == true)));
+
+    public bool AddsVoter(MemberList next) => next.Voters.Voters.Count > List.Voters.Voters.Count;
 }

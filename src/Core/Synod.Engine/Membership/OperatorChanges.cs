@@ -1,3 +1,4 @@
+using Synod.Engine.Proofs;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 
@@ -11,13 +12,8 @@ namespace Synod.Engine.Membership;
 /// An operator may switch a member off as soon as its removal is answered. So that answer waits until each log has a
 /// leader without the member. Only the promises of the new voters show that their disks have the removal.
 /// </remarks>
-internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberList> propose)
+internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<Instant, MemberList> propose)
 {
-    /// <summary>
-    /// Other groups delay the answer to a removal for so many election timeouts. They can need the member for longer.
-    /// </summary>
-    private const int GroupTimeoutsMax = 2;
-
     private MemberChangeRequest? _request;
     private Instant _since;
     private MemberList? _proposed;
@@ -90,34 +86,34 @@ internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberLi
     /// <summary>Only a leader of the new voters drops a member from the list.</summary>
     private static bool HasDropped(MemberBoard log, NodeId member) => log.List?.Find(member) is null;
 
+    /// <summary>A group that runs without the member loses nothing when it is switched off.</summary>
     private static bool MayNeed(MemberBoard group, NodeId member) =>
-        !HasDropped(group, member) && group.RecentView?.List.Find(member) is { Role: not MemberRole.Leaving };
+        !HasDropped(group, member) && group.RecentView is { } view
+        && view.List.Find(member) is { Role: not MemberRole.Leaving }
+        && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true);
 
     private void AwaitNewVoters(Instant now, ChosenRemoval removal, MembershipView? view)
     {
-        if (view is not null)
-        {
-            removal.StoredAt ??= now;
-        }
-        var isOverdue = now - _since >= node.Options.RequestTimeout;
-        if (removal.StoredAt is not { } storedAt)
-        {
-            if (isOverdue)
-            {
-                Fail(Failure.TimedOut);
-            }
-        }
-        else if (isOverdue || now - storedAt >= node.Options.Replica.ElectionTimeout * GroupTimeoutsMax
-            || !node.Members.Groups.Any(group => MayNeed(group, removal.Member)))
+        removal.IsStored |= view is not null;
+        if (removal.IsStored && !node.Members.Groups.Any(group => MayNeed(group, removal.Member)))
         {
             End().Done(removal.List);
+        }
+        else if (now - _since >= node.Options.RequestTimeout)
+        {
+            Fail(Failure.TimedOut);
         }
     }
 
     private MemberList? Judge(Instant now, MembershipView view)
     {
         var (next, refusal) = MemberChangeRules.Judge(view, _request!.Change);
-        if (next is not null)
+        if (next is not null && gate.RefusalOf(now, view.List, next) is { } unproved)
+        {
+            gate.AskFor(now, view.List, next);
+            refusal = unproved;
+        }
+        else if (next is not null)
         {
             return next with { RequestId = node.Draws.Next() | 1 };
         }
@@ -146,7 +142,7 @@ internal sealed class OperatorChanges(NodeContext node, Action<Instant, MemberLi
 
     private sealed record ChosenRemoval(MemberList List, NodeId Member)
     {
-        /// <summary>When this node first knew a leader of the new voters in group 0.</summary>
-        public Instant? StoredAt { get; set; }
+        /// <summary>Whether this node has known a leader of the new voters in group 0.</summary>
+        public bool IsStored { get; set; }
     }
 }

@@ -133,6 +133,12 @@ public sealed class Journal
         return now;
     }
 
+    /// <summary>
+    /// Calls back on the journal's thread when all waiting batches are durable, and the disk has synced a later write.
+    /// An idle journal writes its mark for that. Any thread may call it, but only after the previous callback.
+    /// </summary>
+    internal void Probe(Action synced) => Check.That(_mailboxes.Probes.TryPost(synced));
+
     private void TakeCompletions(Instant now)
     {
         while (_disk.TryTakeCompletion(out var completion))

@@ -24,6 +24,9 @@ public sealed class JournalMailboxes(JournalOptions options, Action wakeJournal,
     /// <summary>The pool of empty batches for reuse.</summary>
     public Mailbox<JournalBatch> Spent { get; } = new(options.BatchesWaitingMax + 2, static () => { });
 
+    /// <summary>See <see cref="Journal.Probe"/>.</summary>
+    internal Mailbox<Action> Probes { get; } = new(1, wakeJournal);
+
     /// <summary>Returns an empty batch from the pool, or a new one.</summary>
     public JournalBatch Rent() => Spent.TryTake(out var batch) ? batch : new JournalBatch(options);
 }

@@ -18,6 +18,7 @@ internal sealed class JournalWriter
     private readonly SegmentTrimmer _trimmer;
     private readonly PositionIndex _index;
     private readonly WriteBuffer _write;
+    private readonly JournalProbe _probe;
     private readonly byte[] _markSector = new byte[MarkSector.SectorBytes];
 
     private byte[] _carry;
@@ -28,6 +29,7 @@ internal sealed class JournalWriter
     private ulong _writeId;
     private ulong _markId;
     private ulong _lastNumber;
+    private ulong _batchesTaken;
     private MarkSector _mark;
     private MarkSector _markInProgress;
     private bool _isReplacingMark;
@@ -46,6 +48,7 @@ internal sealed class JournalWriter
         _segments = segments;
         _trimmer = trimmer;
         _index = recovered.Index;
+        _probe = new JournalProbe(mailboxes);
         _write = new WriteBuffer(options.Salt);
         _write.Continue(recovered.Chain, recovered.HostChain);
         _lastNumber = recovered.Report.LastNumber;
@@ -90,13 +93,22 @@ internal sealed class JournalWriter
     private Instant ReplacementDue => IsMarkDamaged ? _replaceMarkAt : Instant.Never;
 
     private Instant IdleMarkDue =>
-        _mark.SyncedUpTo < SyncedUpTo && _idleSince is { } since ? since + _options.IdleBeforeMark : Instant.Never;
+        _probe.NeedsWrite && _held is null ? new Instant(long.MinValue)
+        : _mark.SyncedUpTo < SyncedUpTo && _idleSince is { } since ? since + _options.IdleBeforeMark
+        : Instant.Never;
+
+    /// <summary>The batches that are durable, or in the write that begins.</summary>
+    private ulong BatchesWritten => _held is null ? _batchesTaken : _batchesTaken - 1;
 
     /// <summary>
     /// Begins a turn. The disk may have blocked the thread during the last one, so only now the time is known from which on
     /// the journal is idle.
     /// </summary>
-    internal void BeginTurn(Instant now) => _idleSince ??= now;
+    internal void BeginTurn(Instant now)
+    {
+        _idleSince ??= now;
+        _probe.Take(_batchesTaken);
+    }
 
     /// <summary>Starts the next write, if there is one and none is in progress.</summary>
     /// <returns>Whether a write was started.</returns>
@@ -122,6 +134,7 @@ internal sealed class JournalWriter
                 ? $"A write or sync of the journal failed: {completion.Error}"
                 : $"A write or sync of the journal's mark failed: {completion.Error}";
         }
+        _probe.WriteSynced();
         if (completion.Id == _markId)
         {
             _markId = 0;
@@ -215,6 +228,7 @@ internal sealed class JournalWriter
         var bytes = _write.Finish(SyncedUpTo);
         _segments.Advance(bytes.Length);
         _trimmer.Wrote(_write.LastNumber, _write.HighestKey);
+        _probe.WriteBegun(BatchesWritten);
         _writeId = ++lastRequestId;
         _disk.Submit(new DiskRequest(
             _writeId, DiskOperation.WriteAndSync, _segments.CurrentName, _write.Offset, bytes,
@@ -229,6 +243,7 @@ internal sealed class JournalWriter
         }
         _markInProgress = new MarkSector(_mark.Sequence + 1, SyncedUpTo, _segments.Current.Number);
         _markInProgress.WriteTo(_markSector);
+        _probe.WriteBegun(BatchesWritten);
         _markId = ++lastRequestId;
         _isReplacingMark = now >= ReplacementDue;
         if (_isReplacingMark)
@@ -248,6 +263,7 @@ internal sealed class JournalWriter
     {
         while (_held is null && _mailboxes.Batches.TryTake(out var batch))
         {
+            _batchesTaken++;
             if (batch.Count == 0)
             {
                 KeepCarry(batch);

@@ -31,6 +31,7 @@ internal sealed class CheckPage(NodeLife life, ClientContext clients) : PlainPag
             await Write(http, StatusCodes.Status401Unauthorized, Text, "Log in first.\n").ConfigureAwait(false);
             return;
         }
+        await life.Proofs.AskAsync().ConfigureAwait(false);
         var page = JsonSerializer.Serialize(new CheckAnswer(life.Checkup.Findings), StateJson.Default.CheckAnswer);
         await Write(http, StatusCodes.Status200OK, Json, page).ConfigureAwait(false);
     }

@@ -109,6 +109,9 @@ public sealed class HttpHost : IAsyncDisposable
     /// <summary>Pages that belong to no API, by path. Add them before the start.</summary>
     internal Dictionary<string, PlainPage> NodePages { get; } = [];
 
+    /// <summary>Prepares the metrics, so that no gauge blocks the thread. Set it before the start.</summary>
+    internal Func<Task> BeforeScrape { get; set; } = static () => Task.CompletedTask;
+
     /// <summary>Adds counts to the request metrics of an API. Call it before the start.</summary>
     public void Measure(string api, IRequestCounts counts) => _requests.Add(api, counts);
 
@@ -210,7 +213,7 @@ public sealed class HttpHost : IAsyncDisposable
     {
         var pages = new Dictionary<string, PlainPage>(NodePages, StringComparer.Ordinal)
         {
-            ["/metrics"] = new MetricsPage(_metrics, _requests, _apis),
+            ["/metrics"] = new MetricsPage(_metrics, _requests, _apis) { BeforeScrape = BeforeScrape },
             ["/version"] = new VersionPage(_apis),
         };
         foreach (var (path, page) in _apis.SelectMany(api => api.Pages))

@@ -16,9 +16,13 @@ internal sealed class MetricsPage(MetricsCollector collector, ApiRequests reques
     /// <inheritdoc/>
     public override bool IsForMonitoring => true;
 
+    /// <inheritdoc cref="HttpHost.BeforeScrape"/>
+    public required Func<Task> BeforeScrape { get; init; }
+
     /// <inheritdoc/>
-    public override Task ServeAsync(HttpContext http)
+    public override async Task ServeAsync(HttpContext http)
     {
+        await BeforeScrape().ConfigureAwait(false);
         var text = new StringBuilder();
         collector.WriteTo(text);
         requests.Durations.WriteTo(text);
@@ -34,7 +38,7 @@ internal sealed class MetricsPage(MetricsCollector collector, ApiRequests reques
             http.Response.Headers.ContentEncoding = Gzip;
             bytes = Compress(bytes);
         }
-        return Write(http, StatusCodes.Status200OK, PrometheusText.ContentType, bytes);
+        await Write(http, StatusCodes.Status200OK, PrometheusText.ContentType, bytes).ConfigureAwait(false);
     }
 
     private static bool AcceptsGzip(HttpRequest request) =>

@@ -16,9 +16,9 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
     public override bool IsForMonitoring => true;
 
     /// <inheritdoc/>
-    public override Task ServeAsync(HttpContext http)
+    public override async Task ServeAsync(HttpContext http)
     {
-        var state = health.State;
+        var state = await health.ProveAsync().ConfigureAwait(false);
         var text = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(text))
         {
@@ -58,7 +58,7 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
             json.WriteEndArray();
             json.WriteEndObject();
         }
-        return Write(http, StatusCodes.Status200OK, Json, text.WrittenSpan.ToArray());
+        await Write(http, StatusCodes.Status200OK, Json, text.WrittenSpan.ToArray()).ConfigureAwait(false);
     }
 
     private static void Write(Utf8JsonWriter json, Weakness weakness)

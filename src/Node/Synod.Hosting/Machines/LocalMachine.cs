@@ -40,6 +40,8 @@ internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
             name, _clock, role == ActorRole.SendsAnswers ? InBurst(turn) : turn, failed,
             role == ActorRole.ReadsClients ? Poller = SocketPoller.TryCreate() : null);
 
+    public override void Wait(Task task, TimeSpan time) => task.Wait(time);
+
     public override void Pause() => Thread.Sleep(1); // Offline tools poll the disk, and no actor is there to be woken.
 
     public override Task RunAsync(Func<Task> method) => Task.Run(method);

@@ -31,7 +31,7 @@ internal sealed record MemberFacts
 
     public IReadOnlyList<LimitUse> Limits { get; init; } = [];
 
-    /// <inheritdoc cref="Strength.UnheardVoters"/>
+    /// <summary>The voters whose heartbeats do not arrive. The last release has no proofs, and uses these.</summary>
     public IReadOnlyList<NodeId> Unheard { get; init; } = [];
 }
 

@@ -45,7 +45,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         StateProblem = StateProblem() ?? "",
         WriteTime = stalls.WriteTime,
         DamagedFiles = context.Journals.DamageFound,
-        Unheard = health.Unheard.Lasting,
+        Unheard = [.. context.Board.List?.Voters.Voters.Where(voter => !context.Hears(voter)) ?? []],
     };
 
     /// <summary>Logs each clock that has become wrong, or right again. One thread at a time may call it.</summary>

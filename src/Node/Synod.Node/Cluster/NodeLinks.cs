@@ -6,6 +6,7 @@ using Synod.Hosting.Limits;
 using Synod.Node.Flow;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Strength;
 using Synod.Paxos;
@@ -37,7 +38,8 @@ internal sealed class NodeLinks : IAsyncDisposable
             ToOwner(keys.TakeInput, _thread.TurnOrWake), Answer));
         Peers = new PacedLinks(setup.Machine, connections, fault);
         Progress = new ProgressLinks(setup.Machine, Peers, record.Node, () => _board?.List, fault, _log);
-        Reports = new ReportLinks(setup.Machine, Progress, fault);
+        Proofs = new ProofLinks(setup.Machine, Progress, record.Node);
+        Reports = new ReportLinks(setup.Machine, Progress, Proofs, fault);
 
         byte[] Answer(byte[] inquiry)
         {
@@ -54,6 +56,8 @@ internal sealed class NodeLinks : IAsyncDisposable
 
     /// <summary>The connections whose peers have checked this node's journals.</summary>
     public ProgressLinks Progress { get; }
+
+    public ProofLinks Proofs { get; }
 
     /// <summary>The connections as the stores see them.</summary>
     public ReportLinks Reports { get; }

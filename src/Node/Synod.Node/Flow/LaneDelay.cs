@@ -68,9 +68,6 @@ internal sealed class LaneDelay(SendWindow window)
         return new LinkDelay(IfLate(window.RoundTrip), Max(Waiting(now), _own) + atPeer, _own + _peer.Progress);
     }
 
-    /// <summary>How long the oldest frames for this node have waited at the peer, as it has just reported.</summary>
-    public TimeSpan BacklogAt(Instant now) => now < _peerUntil ? _peer.Queued : TimeSpan.Zero;
-
     public void Reset() => (_own, _ownUntil, _peer, _peerUntil) = (default, default, default, default);
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;

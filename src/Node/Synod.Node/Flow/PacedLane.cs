@@ -117,15 +117,6 @@ internal sealed class PacedLane
         }
     }
 
-    /// <inheritdoc cref="LaneDelay.BacklogAt"/>
-    public TimeSpan BacklogAt(Instant now)
-    {
-        lock (_gate)
-        {
-            return _delay.BacklogAt(now);
-        }
-    }
-
     /// <summary>Tells the peer of late frames. Returns whether the lane needs a further tick.</summary>
     public bool Tick(Instant now)
     {

@@ -36,10 +36,6 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Find(peer, lane)?.DelayAt(machine.Now) ?? default;
 
-    /// <summary>How long the frames of a peer wait before they reach this node, on the slower lane.</summary>
-    public TimeSpan BacklogFrom(NodeId peer) =>
-        new[] { PeerLane.Data, PeerLane.Bulk }.Max(lane => Find(peer, lane)?.BacklogAt(machine.Now) ?? default);
-
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
         Find(to, lane) is { } paced && frame.Length <= Limits.FrameBytesMax
             ? paced.TrySend(machine.Now, frame)

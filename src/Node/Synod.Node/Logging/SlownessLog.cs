@@ -20,6 +20,9 @@ internal static partial class SlownessLog
         + "the load of the machine, and the code of an application's state machine")]
     public static partial void ApplyStalled(this ILogger log, string store);
 
+    [LoggerMessage(LogLevel.Error, "a probe cannot write {Path}, so the status does not count this member: {Why}")]
+    public static partial void ProbeFailed(this ILogger log, string path, string why);
+
     [LoggerMessage(LogLevel.Information, "the store {Store} makes progress again")]
     public static partial void StallEnded(this ILogger log, string store);
 

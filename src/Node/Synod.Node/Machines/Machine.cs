@@ -37,6 +37,11 @@ internal abstract class Machine
     /// <summary>Blocks for a moment. Only code that runs beside no actor may call it.</summary>
     public abstract void Pause();
 
+    /// <summary>Blocks a thread of the application for at most this time, if the machine has threads.</summary>
+    public virtual void Wait(Task task, TimeSpan time)
+    {
+    }
+
     /// <summary>Returns an action that wakes once for requests that arrive together.</summary>
     /// <param name="wake">Wakes an actor.</param>
     /// <param name="onlyFromPool">Whether callers with a thread of their own wake at once.</param>

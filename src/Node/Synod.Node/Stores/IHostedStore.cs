@@ -1,5 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Node.Backup;
+using Synod.Node.Proofs;
 
 namespace Synod.Node.Stores;
 
@@ -14,6 +15,9 @@ internal interface IHostedStore : IAsyncDisposable
 
     /// <summary>What shows that a part of the store has stalled. Any thread may read it.</summary>
     StoreWork Work { get; }
+
+    /// <summary>The steps of a write in this copy. The first one that fails explains the missing proof.</summary>
+    IReadOnlyList<StoreProbe> Probes { get; }
 
     /// <summary>Starts the threads.</summary>
     void Start();

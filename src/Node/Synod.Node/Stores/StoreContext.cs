@@ -5,6 +5,7 @@ using Synod.Node.Limits;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Node.Stores.Keys;
+using Synod.Paxos;
 
 namespace Synod.Node.Stores;
 
@@ -29,4 +30,8 @@ internal sealed record StoreContext(
 
     /// <summary>Several groups can open at the same time, and each one adds itself to the board of group 0.</summary>
     public Lock Following { get; } = new();
+
+    /// <summary>Whether a member is this node, or sends heartbeats. They pause after each change of members.</summary>
+    public bool Hears(NodeId member) => member == Keys.Node.Status.Self
+        || Keys.Node.LastHeartbeatOf(member) is not null || Board.BeforeChange?.Contains(member) == true;
 }

@@ -2,15 +2,17 @@ using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Node.Checkup;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
 /// <summary>
-/// Sends the <see cref="ReportPacket"/> of this node to the peers, and takes their reports out of the links. Any thread
-/// may use it.
+/// Sends the <see cref="ReportPacket"/> of this node to the peers, and takes their reports and proofs out of the links.
+/// Any thread may use it.
 /// </summary>
-internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault) : IPeers, IAsyncDisposable
+internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proofs, NodeFault fault)
+    : IPeers, IAsyncDisposable
 {
     /// <summary>While all copies are sound, only one round in so many sends a report, for its facts.</summary>
     private const int RoundsPerSoundReport = 4;
@@ -83,6 +85,10 @@ internal sealed class ReportLinks(Machine machine, IPeers links, NodeFault fault
     {
         while (links.TryTakeEvent(out e, upTo))
         {
+            if (proofs.TryKeep(e))
+            {
+                continue;
+            }
             if (e.Lane != PeerLane.Control || !TryKeep(e))
             {
                 return true;

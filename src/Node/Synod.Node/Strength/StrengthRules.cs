@@ -3,13 +3,18 @@ using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Node.Stores;
-using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
-/// <summary>Decides what keeps the stores below full strength. Status, console and metrics only show it.</summary>
+/// <summary>Turns the reports of the members into weaknesses. Status, console and metrics only show them.</summary>
 internal static class StrengthRules
 {
+    public const string Wait =
+        "Wait, and stop no other member meanwhile. If it makes no progress, remove the other causes.";
+
+    public const string CheckDisk =
+        "Check the disk and the mount of this member. If the disk does not recover, replace it.";
+
     private const string RemedyWithoutLeader =
         "It needs a leader first. If a majority has new disks, none comes: run synod recover on a member that has kept "
         + "its data, or synod restore.";
@@ -62,31 +67,6 @@ internal static class StrengthRules
         where reports?.TrueForAll(static report => report.IsSound) != true
         from weakness in OfMember(member, [store], reports, "run synod member remove")
         select weakness;
-
-    /// <summary>
-    /// The pairs of voters that answer this node, but not each other. Both must say so, because the report of one can
-    /// be from the time when the other was down.
-    /// </summary>
-    /// <param name="members">The members of the cluster.</param>
-    /// <param name="unheardOf">Returns the voters that a peer does not hear; null unless it answers this node.</param>
-    public static List<(MemberEntry One, MemberEntry Other)> MissingLinks(
-        IReadOnlyList<MemberEntry> members, Func<NodeId, IReadOnlyList<NodeId>?> unheardOf)
-    {
-        var voters = members.Where(member => member.IsVoter && unheardOf(member.Id) is [_, ..]).ToList();
-        return
-        [
-            .. from one in voters
-               from other in voters
-               where one.Id < other.Id && Misses(one, other) && Misses(other, one)
-               select (one, other),
-        ];
-
-        bool Misses(MemberEntry listener, MemberEntry peer) => unheardOf(listener.Id)?.Contains(peer.Id) == true;
-    }
-
-    public static Weakness OfMissingLink(MemberEntry one, MemberEntry other, IReadOnlyList<string> stores) => new(
-        stores, one.ToString(), "no_link", $"it has no connection to {other}, although both run",
-        "Check the network and the certificates between these two members. Their logs have the reason.");
 
     private static bool HasNoLeader(string store, IEnumerable<CopyReport> reports)
     {
@@ -144,9 +124,7 @@ internal static class StrengthRules
             { Condition: StoreCondition.Absent } => (
                 "absent", ProblemOr("does not run"),
                 "Start this member with a program that has the store. Its log says why it does not run."),
-            { Stalled: StalledPart.Disk } => (
-                "disk_stalled", ProblemOr("the disk hangs"),
-                "Check the disk and the mount of this member. If the disk does not recover, replace it."),
+            { Stalled: StalledPart.Disk } => ("disk_stalled", ProblemOr("the disk hangs"), CheckDisk),
             { Stalled: StalledPart.Apply } => (
                 "apply_stalled", ProblemOr("the apply thread is blocked"),
                 "Check the disk and the load of this member, and the code of an application's state machine."),
@@ -158,9 +136,7 @@ internal static class StrengthRules
                 "unavailable", ProblemOr("cannot serve"),
                 "Start the other members, and check the network to them. If a majority has lost its disks, only synod "
                 + "recover or synod restore helps."),
-            _ => (
-                "incomplete", ProblemOr("lacks data or its vote"),
-                "Wait, and stop no other member meanwhile. If it makes no progress, remove the other causes."),
+            _ => ("incomplete", ProblemOr("lacks data or its vote"), Wait),
         };
 
         string ProblemOr(string general) => report.Problem.Length > 0 ? report.Problem : general;

@@ -60,6 +60,7 @@ internal sealed class NodeHealthCheck(SynodNode node) : IHealthCheck
     /// <summary>The deployment must go on, because the old voters lack the code.</summary>
     private static bool AwaitsDeployment(NodeHost host) =>
         host.Store.Membership is { HasSettled: true } board
-        && host.State.Stores.Where(static store => store.Condition != StoreCondition.Ready).ToList() is [_, ..] waiting
+        && host.OwnState.Stores.Where(static store => store.Condition != StoreCondition.Ready).ToList()
+            is [_, ..] waiting
         && waiting.TrueForAll(store => store.AwaitsFounding && !board.Catalogue.Stores.Contains(store.Store));
 }

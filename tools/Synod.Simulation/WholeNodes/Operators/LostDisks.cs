@@ -42,7 +42,7 @@ internal sealed class LostDisks(NodeWorld world, OperatorTools tools, Chance cha
         await tools.Accidents.PauseAsync();
         await tools.UntilAsync(
             () => $"{asked} tolerates no failure",
-            () => asked.IsReady && (count = asked.Process!.State.FailuresTolerated) > 0);
+            () => asked.IsReady && (count = asked.Process!.FailuresTolerated) > 0);
         await WipeAsync(tools.Shuffled()[..count]);
     }
 

@@ -46,7 +46,7 @@ internal sealed class TrustingOperator(PlacedCluster cluster, Chance chance)
         }
         var ready = waiting.FindAll(member => cluster.Members.Contains(member) && member.IsReady);
         var allowed = ready.Take(asked.Life.Health.Content?.FailuresTolerated ?? 0).ToList();
-        return allowed.Exists(cluster.IsVoter) ? [.. allowed.Take(asked.State.FailuresTolerated)] : allowed;
+        return allowed.Exists(cluster.IsVoter) ? [.. allowed.Take(asked.FailuresTolerated)] : allowed;
     }
 
     private async Task ReplaceAsync(List<NodeMachine> members)

@@ -27,7 +27,7 @@ internal sealed class ReportJudge(NodeWorld world, IReadOnlyList<NodeMachine> me
                 $"{member} does not blame {slow} for {cause}: {string.Join(' ', weaknesses.Select(w => w.Text))}");
             Require(member == slow || member.IsReady, $"{member} is not ready beside {slow}");
             Require(
-                member.Process.State.FailuresTolerated < members.Count / 2, $"{member} counts on the vote of {slow}");
+                member.Process.FailuresTolerated < members.Count / 2, $"{member} counts on the vote of {slow}");
         }
     }
 
@@ -61,6 +61,7 @@ internal sealed class ReportJudge(NodeWorld world, IReadOnlyList<NodeMachine> me
                 .Select(static each => each.Settings.Name).ToList();
             foreach (var member in members)
             {
+                member.Process!.Life.Health.Refreshed(); // As an open console does, so each status has its proofs.
                 Require(!Named(member, "clock").Intersect(right).Any(), $"{member} names a clock that is right");
             }
         }

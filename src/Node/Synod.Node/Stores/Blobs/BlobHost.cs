@@ -5,10 +5,12 @@ using Synod.Blobs.Placement;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Engine.Proofs;
 using Synod.Hosting;
 using Synod.Hosting.Limits;
 using Synod.Node.Backup;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Node.Stores.Blobs.Files;
 using Synod.Node.Stores.Registers;
 using Synod.Node.Strength;
@@ -36,6 +38,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private readonly PlacementHost _placement;
     private readonly ILogger _logger;
     private readonly IActor _actor;
+    private readonly NextTurn _nextTurn = new();
     private IDataFiles? _files;
     private ChunkFiles? _chunks;
     private long _passesSeen;
@@ -63,6 +66,12 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             },
         };
         _actor = context.Machine.CreateActor("chunks", Turn, context.Fault.ActorFailed);
+        Probes =
+        [
+            .. registers.Probes,
+            new StoreProbe(ProofStep.Files, () => _chunks!.ProbeAsync()),
+            new StoreProbe(ProofStep.Turn, () => _nextTurn.AwaitAsync(_actor.Wake)),
+        ];
     }
 
     public BlobNode Node { get; private set; } = null!;
@@ -71,6 +80,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         _copy.Check(_registers.Status, Node.Counters.HasCaughtUp, Node.Counters.Missing, Node.Counters.Repaired);
 
     public StoreWork Work => _registers.Work;
+
+    public IReadOnlyList<StoreProbe> Probes { get; }
 
     public bool IsDiskFull => _registers.IsDiskFull || !_chunks!.HasRoom || Node.Counters.WasDiskFull;
 
@@ -200,6 +211,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             _unmarked.Mark(_context.Directory.Record.Identity, list, _logger);
             _unmarked = null;
         }
+        _nextTurn.Reached();
         var next = Node.Turn(now);
         _copy.WrittenUnder = Node.CompleteAt;
         if (Node.Holders is var (under, holders) && !ReferenceEquals(holders, _context.Board.ChunkHolders?.Members))

@@ -7,6 +7,7 @@ using Synod.Hosting;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;
 using Synod.Storage.Disks;
@@ -58,6 +59,9 @@ internal sealed class GroupHost : IAsyncDisposable
 
     /// <summary>Decides whether this node's copy is ready.</summary>
     public LogCopy Copy { get; private set; } = null!;
+
+    /// <inheritdoc cref="IHostedStore.Probes"/>
+    public IReadOnlyList<StoreProbe> Probes { get; private set; } = [];
 
     /// <summary>The directory for the files of the state machine.</summary>
     public string StateDirectory { get; private set; } = "";
@@ -179,6 +183,8 @@ internal sealed class GroupHost : IAsyncDisposable
         });
         journal = _watch.Attach(directory, journal);
         var state = StateDirectory = GroupKind.CreateStateDirectory(host, _files);
+        var probeFile = new ProbeFile(host.Files, Path.Combine(state, "synod-probe"), Log);
+        probeFile.DeleteLeftover();
         var service = _group.CreateService?.Invoke() ?? new StateMachineService();
         var machine = CreateMachine(state, directory.Record.JournalBegun);
         if (machine.DurableUpTo > Slot.Zero && !directory.Record.JournalBegun)
@@ -199,6 +205,9 @@ internal sealed class GroupHost : IAsyncDisposable
                 new LogObserver(Log, members, Fault) { IsFaultFinal = () => TemporaryCause is null },
                 host.NextRandom(), _actors.Wakes));
         Copy = new LogCopy(_group.StoreName, Node) { WasActive = directory.Record.Active };
+        Probes = machine is IStoredStateMachine && !host.Files.IsInMemory
+            ? [.. StoreProbes.OfLog(Node), StoreProbes.OfStateFiles(Node, probeFile)]
+            : StoreProbes.OfLog(Node);
         await RecoverAsync(directory, cancellation);
     }
 

@@ -6,6 +6,7 @@ using Synod.Node.Backup;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Strength;
 using Synod.Paxos;
@@ -43,6 +44,9 @@ internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, Sto
 
     /// <inheritdoc/>
     public StoreWork Work => StoreWork.Of(_current.Node);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<StoreProbe> Probes => _current.Probes;
 
     /// <inheritdoc/>
     public bool IsDiskFull => _current.Node.Status.NoSpace is not null;

@@ -8,6 +8,7 @@ using Synod.Node.Cluster;
 using Synod.Node.Directories;
 using Synod.Node.Limits;
 using Synod.Node.Logging;
+using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Strength;
 using Synod.Storage.Journals;
@@ -42,6 +43,7 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
         Service = new KeyValueNode(Options, environment, Observer);
         links.Follow(Node.Membership);
         _copy = new LogCopy(StoreName.Keys, Node);
+        Probes = StoreProbes.OfLog(Node);
     }
 
     /// <summary>The cluster, the members at the start, and the limits.</summary>
@@ -57,6 +59,8 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
     public StoreStatus Status => _copy.Check();
 
     public StoreWork Work => StoreWork.Of(Node);
+
+    public IReadOnlyList<StoreProbe> Probes { get; }
 
     public bool IsDiskFull => Node.Status.NoSpace is not null;
 

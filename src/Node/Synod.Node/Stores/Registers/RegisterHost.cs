@@ -1,15 +1,18 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Proofs;
 using Synod.Hosting;
 using Synod.Hosting.Relay;
 using Synod.Node.Backup;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Stores.Registers.Relay;
 using Synod.Node.Strength;
+using Synod.Paxos;
 using Synod.Registers;
 using Synod.Storage.Disks;
 using Synod.Storage.Journals;
@@ -30,6 +33,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     private readonly IActor _journal;
     private readonly IDataFiles _files;
     private readonly JournalWatch _watch;
+    private readonly NextTurn _nextTurn = new();
     private RegisterTurns _turns = null!;
     private RelayHost? _relay;
 
@@ -44,9 +48,13 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         Copy = new RegisterCopy(
             place.Store, context.Keys.Node, context.Directory.Record.Identity,
             (voters, previous) => Node.Configure(voters, previous));
-        _core = _machine.CreateActor(
-            place.Name, now => _turns.Turn(now), Faulted, HasClients ? ActorRole.ReadsClients : default);
+        _core = _machine.CreateActor(place.Name, Turn, Faulted, HasClients ? ActorRole.ReadsClients : default);
         _journal = _machine.CreateActor($"{place.Name}-journal", now => Node.JournalTurn(now), Faulted);
+        Probes =
+        [
+            StoreProbes.OfJournal(() => Node.Journal),
+            new StoreProbe(ProofStep.Turn, () => _nextTurn.AwaitAsync(_core.Wake)),
+        ];
     }
 
     /// <inheritdoc/>
@@ -54,6 +62,9 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
 
     /// <inheritdoc/>
     public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<StoreProbe> Probes { get; }
 
     /// <inheritdoc/>
     public bool IsDiskFull => _turns.IsDiskFull;
@@ -167,6 +178,12 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         {
             new OfflineFiles(_machine).Write(directory.Files, _place.Marker, []);
         }
+    }
+
+    private Instant Turn(Instant now)
+    {
+        _nextTurn.Reached();
+        return _turns.Turn(now);
     }
 
     private void Faulted(IActor pump, Exception e) => _logger.PumpFaulted(e, pump.Name);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Placement;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores.Blobs.Files;
@@ -25,6 +26,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     private readonly ChunkPacks _packs;
     private readonly PackWriter? _packWriter;
     private readonly long? _bytesMax;
+    private readonly ProbeFile _probe;
 
     /// <summary>The directory of the packs is the last one.</summary>
     private readonly ChunkUsage _usage = new(Directories + 1);
@@ -46,6 +48,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             _files.CreateDirectory(DirectoryOf(number));
             _files.Delete(Path.Combine(DirectoryOf(number), ChunkFile.Unfinished));
         }
+        _probe = new ProbeFile(_files, Path.Combine(DirectoryOf(0), ChunkFile.Unfinished), log);
         _packs = new ChunkPacks(_files, DirectoryOf(Directories), log, bytes => _usage.Add(Directories, bytes));
         _files.SyncDirectory(root);
         for (var i = 0; i < Threads; i++)
@@ -140,6 +143,23 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         WasListingComplete = isComplete;
         await (_usage.IsWanted ? MeasureAsync() : Task.CompletedTask);
         return all;
+    }
+
+    /// <summary>Passes the queue of each thread, and syncs one file. A full disk is reported by itself.</summary>
+    public async Task<bool> ProbeAsync()
+    {
+        var steps = Enumerable.Range(1, Threads - 1).Select(number => RunAsync(number, static () => true)).ToList();
+        steps.Add(RunAsync<bool>(0, HasRoom ? _probe.TryWrite : static () => true));
+        if (_packWriter is not null)
+        {
+            steps.Add(_packWriter.AwaitTurnAsync());
+        }
+        var haveSucceeded = true;
+        foreach (var step in steps)
+        {
+            haveSucceeded &= await step;
+        }
+        return haveSucceeded;
     }
 
     /// <summary>Waits for the threads, so that no deletion runs after the directory is unlocked.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
 using Synod.Node.Machines;
+using Synod.Node.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores.Blobs.Files;
@@ -38,6 +39,7 @@ internal sealed class PackWriter : IDisposable
     private readonly SingleChunks _singles;
     private readonly ILogger _log;
     private readonly IActor _actor;
+    private readonly NextTurn _nextTurn = new();
 
     /// <summary>No wake follows the disposal.</summary>
     private readonly Lock _waking = new();
@@ -67,6 +69,8 @@ internal sealed class PackWriter : IDisposable
         var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return TryAdd(_newCalls, end) ? end.Task : Task.CompletedTask;
     }
+
+    public Task<bool> AwaitTurnAsync() => _nextTurn.AwaitAsync(Wake);
 
     /// <summary>Completes the waiting requests, but no further rewrites.</summary>
     public void Dispose()
@@ -106,6 +110,7 @@ internal sealed class PackWriter : IDisposable
 
     private Instant Turn(Instant now)
     {
+        _nextTurn.Reached();
         if (_isDisposed)
         {
             while (!_requests.IsEmpty)

@@ -1,0 +1,14 @@
+using Synod.Paxos;
+
+namespace Synod.Engine.Proofs;
+
+/// <summary>Collects the proofs of the members. Any thread may use it, and no call waits.</summary>
+internal interface IProofSource
+{
+    /// <summary>The last verdict, however old it is; null before the first one.</summary>
+    MemberVerdict? Last { get; }
+
+    /// <summary>Causes a new verdict.</summary>
+    /// <param name="learner">A member that it must cover beside the voters, or none.</param>
+    void Ask(NodeId learner = default);
+}

@@ -1,0 +1,93 @@
+using Synod.Engine.Lifecycle;
+using Synod.Paxos;
+
+namespace Synod.Engine.Proofs;
+
+/// <summary>
+/// Decides from their proofs which members can do the work (decision 0116). It never decides a vote of Paxos.
+/// </summary>
+/// <param name="Members">The members that it covers: the voters, and those that may soon vote.</param>
+/// <param name="Stores">The keys, and all other stores that can have data.</param>
+/// <param name="Proofs">One for each member that is not down. It is empty if that member has not answered.</param>
+internal sealed record MemberVerdict(
+    IReadOnlyList<NodeId> Members, IReadOnlyList<StoreName> Stores, IReadOnlyList<Proof> Proofs)
+{
+    /// <summary>A proof can be a second older than its question, and guarantee 4 allows seven seconds.</summary>
+    private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(6);
+
+    /// <summary>When this node has asked the members.</summary>
+    public Instant AskedAt { get; init; }
+
+    /// <summary>When all had answered, or their time was over.</summary>
+    public Instant DecidedAt { get; init; }
+
+    public bool HoldsAt(Instant now) => now - AskedAt < HoldsFor;
+
+    /// <summary>Returns null for a member that is down.</summary>
+    public Proof? Of(NodeId member) => Proofs.FirstOrDefault(proof => proof.Member == member);
+
+    /// <summary>Those of the members that can take the writes of all stores, also from each other.</summary>
+    public List<NodeId> Able(IEnumerable<NodeId> members) =>
+        Linked(members.Where(member => Stores.All(store => TakesWrites(member, store))));
+
+    /// <summary>Those of the members that can take the writes of one store, also from each other.</summary>
+    public List<NodeId> Able(IEnumerable<NodeId> members, StoreName store) =>
+        Linked(members.Where(member => TakesWrites(member, store)));
+
+    /// <summary>
+    /// Leaves out members until all links between the others are proved, because any of them can be the next leader.
+    /// The member with the most missing links goes first, and a receiver before its sender.
+    /// </summary>
+    public List<NodeId> Linked(IEnumerable<NodeId> members)
+    {
+        var linked = members.Order().ToList();
+        while (linked.Exists(member => MissingTo(member) > 0))
+        {
+            linked.Remove(linked.MaxBy(member => (MissingTo(member) + MissingFrom(member), MissingTo(member))));
+        }
+        return linked;
+
+        int MissingTo(NodeId receiver) => linked.Count(sender => !Carries(sender, receiver));
+
+        int MissingFrom(NodeId sender) => linked.Count(receiver => !Carries(sender, receiver));
+    }
+
+    public bool Carries(NodeId from, NodeId to) => from == to || Of(to)?.From(from) == LinkResult.Proved;
+
+    /// <summary>
+    /// Whether a member could be part of a majority if it had a vote. A store counts only if the voters have proved it
+    /// themselves. Otherwise one broken store would prevent the replacement of a member in all others.
+    /// </summary>
+    public bool CanJoin(NodeId member, IReadOnlyList<NodeId> voters) =>
+        voters.Count(voter => Carries(voter, member) && Carries(member, voter)) >= (voters.Count + 1) / 2
+        && Stores.All(store => CopyOf(member, store) is { Works: true }
+            || !HasMajority(voters, store, static copy => copy.Works));
+
+    /// <summary>
+    /// Whether a further vote must wait for copies that are being filled. Otherwise all complete copies of a store
+    /// could lie on a minority of the voters. A full disk is not waited for, because it may never complete its copy.
+    /// </summary>
+    public bool AwaitsCopies(IReadOnlyList<NodeId> voters) => Stores.Any(store =>
+    {
+        var copies = voters.Select(voter => CopyOf(voter, store)).OfType<CopyProof>().ToList();
+        var complete = copies.Count(static copy => copy.IsComplete);
+        return complete > 0 && complete <= voters.Count / 2
+            && copies.Exists(static copy => copy is { Condition: StoreCondition.Incomplete, IsDiskFull: false });
+    });
+
+    /// <summary>
+    /// Whether the remaining voters have and serve every store that a member takes with it. A member that is down takes
+    /// none, so it can always be replaced.
+    /// </summary>
+    public bool CanRemove(NodeId member, IReadOnlyList<NodeId> remaining) =>
+        Of(member) is null || Stores.All(store => CopyOf(member, store) is { Runs: false }
+            || HasMajority(remaining, store, static copy => copy is { Works: true, IsComplete: true }));
+
+    private CopyProof? CopyOf(NodeId member, StoreName store) => Of(member)?.Of(store);
+
+    private bool TakesWrites(NodeId member, StoreName store) =>
+        CopyOf(member, store) is { Works: true, IsDiskFull: false };
+
+    private bool HasMajority(IReadOnlyList<NodeId> voters, StoreName store, Func<CopyProof, bool> counts) =>
+        Linked(voters.Where(voter => CopyOf(voter, store) is { } copy && counts(copy))).Count > voters.Count / 2;
+}

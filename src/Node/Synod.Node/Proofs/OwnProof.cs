@@ -1,0 +1,103 @@
+using Synod.Contracts;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Proofs;
+using Synod.Node.Stores;
+using Synod.Node.Strength;
+using Synod.Paxos;
+
+namespace Synod.Node.Proofs;
+
+/// <summary>Answers the questions for this member's proof, by probing its stores and the links to it.</summary>
+internal sealed class OwnProof(StoreContext context, HostedStores stores)
+{
+    private static readonly PeerLane[] s_lanes = [PeerLane.Data, PeerLane.Bulk];
+
+    private readonly ProofLinks _links = context.Links.Proofs;
+    private readonly NodeId _self = context.Keys.Node.Status.Self;
+    private readonly SortedList<NodeId, OpenQuestion> _questions = [];
+
+    /// <summary>A probe for each lane of a peer. Only listed members get them, and their numbers are limited.</summary>
+    private readonly SortedList<NodeId, Probe[]> _lanes = [];
+    private readonly List<Probe> _open = [];
+
+    private sealed record OpenQuestion(ulong Number, List<NodeId> Peers, List<Probe> Probes)
+    {
+        /// <summary>A probe leaves this list for good. Otherwise other questions could prolong this one.</summary>
+        public List<Probe> Awaited { get; } = [.. Probes];
+    }
+
+    public bool IsBusy => _questions.Count > 0 || _open.Count > 0;
+
+    public void Take(Instant now, NodeId asker, ProofQuestion question)
+    {
+        var peers = question.Members
+            .Where(peer => peer != _self && context.Board.List?.Find(peer) is not null).ToList();
+        if (_questions.TryGetValue(asker, out var open) && open.Number == question.Number
+            && open.Peers.SequenceEqual(peers))
+        {
+            return;
+        }
+        List<Probe> probes =
+        [
+            .. stores.All.SelectMany(static store => store.Probes).Select(static each => each.Probe),
+            .. peers.Where(peer => !_links.IsOlder(peer)).SelectMany(LanesFrom),
+        ];
+        foreach (var probe in probes.Where(static probe => !probe.IsOpen))
+        {
+            probe.Want(now);
+            _open.Add(probe);
+        }
+        _questions[asker] = new OpenQuestion(question.Number, peers, probes);
+    }
+
+    public void Turn(Instant now)
+    {
+        _open.ForEach(probe => probe.Turn(now));
+        _open.RemoveAll(static probe => !probe.IsOpen);
+        foreach (var (asker, question) in _questions.ToList())
+        {
+            question.Awaited.RemoveAll(probe => !probe.DelaysAnswer(now));
+            if (question.Awaited.Count == 0)
+            {
+                _questions.Remove(asker);
+                _links.Send(asker, new ProofAnswer(question.Number, ProofFor(question)));
+            }
+        }
+    }
+
+    private Probe[] LanesFrom(NodeId peer)
+    {
+        if (!_lanes.TryGetValue(peer, out var probes))
+        {
+            probes = [.. s_lanes.Select(lane => new Probe(() => _links.ProbeAsync(peer, lane)) { CanGetLost = true })];
+            _lanes[peer] = probes;
+        }
+        return probes;
+    }
+
+    private Proof ProofFor(OpenQuestion question)
+    {
+        var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer)));
+        return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links);
+
+        // A store or a peer can have started since the question.
+        bool IsProved(Probe probe) => probe.IsProved && question.Probes.Contains(probe);
+
+        CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store
+            ? new CopyProof(status.Store.Number, status.Condition, ProofStep.Turn)
+            : new CopyProof(
+                status.Store.Number, status.Condition, store.Probes.FirstOrDefault(each => !IsProved(each.Probe))?.Step,
+                store is IStoreShortage { IsDiskFull: true });
+
+        LinkResult Of(NodeId peer) =>
+            (_links.IsOlder(peer) ? context.Hears(peer) : Array.TrueForAll(LanesFrom(peer), IsProved))
+                ? LinkResult.Proved
+                : Explain(peer);
+    }
+
+    private LinkResult Explain(NodeId peer) =>
+        !context.Hears(peer) ? LinkResult.Silent
+        : s_lanes.Any(lane => context.Links.Peers.DelayOf(peer, lane).Progress >= Proof.StepTimeMax / 2)
+            ? LinkResult.Backlog
+        : LinkResult.Blocked;
+}

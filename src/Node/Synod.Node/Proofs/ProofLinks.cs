@@ -1,0 +1,115 @@
+using System.Collections.Concurrent;
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+using Synod.Node.Machines;
+using Synod.Paxos;
+
+namespace Synod.Node.Proofs;
+
+/// <summary>Sends and takes the packets of proofs, and probes the lanes. Any thread may use it.</summary>
+internal sealed class ProofLinks
+{
+    /// <summary>Each member has one open question. A packet that is dropped is repeated.</summary>
+    private const int PacketsMax = 4 * Configuration.MembersMax;
+
+    private readonly Machine _machine;
+    private readonly IPeers _links;
+    private readonly NodeId _self;
+
+    /// <summary>The peer's link level for each lane that is up.</summary>
+    private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), uint> _levels = new();
+    private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), AwaitedProbe> _awaited = new();
+
+    public ProofLinks(Machine machine, IPeers links, NodeId self)
+    {
+        _machine = machine;
+        _links = links;
+        _self = self;
+        Inbox = new Mailbox<(NodeId, ProofPacket)>(PacketsMax, HasWork.Set);
+    }
+
+    private sealed record AwaitedProbe(ulong Number, TaskCompletionSource<bool> Arrived);
+
+    public Signal HasWork { get; } = new();
+
+    /// <summary>The questions and answers that have arrived.</summary>
+    public Mailbox<(NodeId From, ProofPacket Packet)> Inbox { get; }
+
+    /// <summary>Whether a peer runs the last release, which knows no proofs.</summary>
+    public bool IsOlder(NodeId peer) =>
+        _levels.TryGetValue((peer, PeerLane.Control), out var level) && level == LinkLevel.Predecessor;
+
+    /// <summary>Sends a question or an answer, also to this node.</summary>
+    public void Send(NodeId to, ProofPacket packet)
+    {
+        if (to == _self)
+        {
+            Inbox.TryPost((_self, packet));
+        }
+        else
+        {
+            _links.TrySend(to, PeerLane.Control, packet.Write().Span);
+        }
+    }
+
+    /// <summary>Lets a peer send a long message. The task never ends if the request or that message is lost.</summary>
+    public Task<bool> ProbeAsync(NodeId peer, PeerLane lane)
+    {
+        if (!_levels.ContainsKey((peer, lane)) || !_levels.ContainsKey((peer, PeerLane.Control)) || IsOlder(peer))
+        {
+            return Task.FromResult(false);
+        }
+        var probe = new AwaitedProbe(_machine.NextRandom(), new(TaskCreationOptions.RunContinuationsAsynchronously));
+        _awaited[(peer, lane)] = probe;
+        Send(peer, new LaneRequest(probe.Number, lane));
+        return probe.Arrived.Task;
+    }
+
+    /// <summary>Sees every event of the links.</summary>
+    /// <returns>Whether the event is for no store.</returns>
+    public bool TryKeep(in PeerEvent e)
+    {
+        if (e.Kind != PeerEventKind.Frame)
+        {
+            Follow(e);
+            return false;
+        }
+        if (PacketStart.KindOf(e.Frame.Span) != PacketKind.Membership
+            || ProofPacket.Read(e.From, e.Frame) is not { } packet)
+        {
+            return false;
+        }
+        if (packet is LaneRequest request)
+        {
+            SendProbe(e.From, request);
+        }
+        else if (packet is not LaneProbe)
+        {
+            Inbox.TryPost((e.From, packet));
+        }
+        else if (_awaited.TryGetValue((e.From, e.Lane), out var awaited) && awaited.Number == packet.Number)
+        {
+            awaited.Arrived.TrySetResult(true);
+        }
+        return true;
+    }
+
+    private void Follow(in PeerEvent e)
+    {
+        if (e.Kind == PeerEventKind.LinkUp)
+        {
+            _levels[(e.From, e.Lane)] = e.FeatureLevel;
+        }
+        else
+        {
+            _levels.TryRemove((e.From, e.Lane), out _);
+        }
+        if (_awaited.TryRemove((e.From, e.Lane), out var lost))
+        {
+            lost.Arrived.TrySetResult(false);
+        }
+    }
+
+    private void SendProbe(NodeId to, LaneRequest request) =>
+        _links.TrySend(to, request.Lane, new LaneProbe(request.Number).Write().Span);
+}

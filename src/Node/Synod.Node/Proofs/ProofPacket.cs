@@ -1,0 +1,151 @@
+using Synod.Contracts;
+using Synod.Contracts.Messages;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Membership;
+using Synod.Engine.Proofs;
+using Synod.Paxos;
+
+namespace Synod.Node.Proofs;
+
+/// <summary>Asks a member for its proof, with the links from these members.</summary>
+internal sealed record ProofQuestion(ulong Number, IReadOnlyList<NodeId> Members) : ProofPacket(Number);
+
+/// <summary>It has no text, so that it also passes a link that loses long packets.</summary>
+internal sealed record ProofAnswer(ulong Number, Proof Proof) : ProofPacket(Number);
+
+/// <summary>Asks a member to send a <see cref="LaneProbe"/>.</summary>
+internal sealed record LaneRequest(ulong Number, PeerLane Lane) : ProofPacket(Number);
+
+/// <summary>A long message that waits behind all others on its lane.</summary>
+internal sealed record LaneProbe(ulong Number) : ProofPacket(Number)
+{
+    /// <summary>That is several packets, also in a network with jumbo frames.</summary>
+    public const int Bytes = 16 << 10;
+}
+
+/// <summary>A message about proofs. All but the <see cref="LaneProbe"/> use the control lane.</summary>
+/// <param name="Number">A random number that the answer repeats, so that no late answer counts.</param>
+internal abstract record ProofPacket(ulong Number)
+{
+    private enum Kind : byte
+    {
+        Question = 1,
+        Answer = 2,
+        Request = 3,
+        Probe = 4,
+    }
+
+    /// <summary>Returns null if the bytes are another packet, or malformed.</summary>
+    public static ProofPacket? Read(NodeId from, ReadOnlyMemory<byte> bytes)
+    {
+        var r = new ByteReader(bytes);
+        if (!r.TryBegin(MemberTopic.Proofs))
+        {
+            return null;
+        }
+        var number = r.U64();
+        ProofPacket? packet = (Kind)r.U8() switch
+        {
+            Kind.Question => new ProofQuestion(number, ReadMembers(ref r)),
+            Kind.Answer => new ProofAnswer(number, ReadProof(from, ref r)),
+            Kind.Request => new LaneRequest(number, r.Flag() ? PeerLane.Bulk : PeerLane.Data),
+            Kind.Probe => new LaneProbe(number),
+            _ => null,
+        };
+        if (packet is LaneProbe)
+        {
+            r.Skip(LaneProbe.Bytes);
+        }
+        return r.IsBad || !r.IsAtEnd ? null : packet;
+    }
+
+    public ReadOnlyMemory<byte> Write()
+    {
+        var writer = new ByteWriter(64);
+        writer.Begin(MemberTopic.Proofs);
+        writer.U64(Number);
+        switch (this)
+        {
+            case ProofQuestion question:
+                writer.U8((byte)Kind.Question);
+                Write(writer, question.Members);
+                break;
+            case ProofAnswer answer:
+                writer.U8((byte)Kind.Answer);
+                Write(writer, answer.Proof);
+                break;
+            case LaneRequest request:
+                writer.U8((byte)Kind.Request);
+                writer.Flag(request.Lane == PeerLane.Bulk);
+                break;
+            default:
+                writer.U8((byte)Kind.Probe);
+                WritePadding(writer);
+                break;
+        }
+        return writer.Memory;
+    }
+
+    private static void Write(ByteWriter writer, IReadOnlyList<NodeId> members)
+    {
+        writer.U8(checked((byte)members.Count));
+        foreach (var member in members)
+        {
+            writer.U32(member.Number);
+        }
+    }
+
+    private static List<NodeId> ReadMembers(ref ByteReader r)
+    {
+        List<NodeId> members = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            members.Add(new NodeId(r.U32()));
+        }
+        return members;
+    }
+
+    private static void Write(ByteWriter writer, Proof proof)
+    {
+        writer.U8(checked((byte)proof.Copies.Count));
+        foreach (var copy in proof.Copies)
+        {
+            writer.U32(copy.Store);
+            writer.U8((byte)copy.Condition);
+            writer.U8((byte)(copy.Missing ?? 0));
+            writer.Flag(copy.IsDiskFull);
+        }
+        writer.U8(checked((byte)proof.Links.Count));
+        foreach (var link in proof.Links)
+        {
+            writer.U32(link.From.Number);
+            writer.U8((byte)link.Result);
+        }
+    }
+
+    private static Proof ReadProof(NodeId member, ref ByteReader r)
+    {
+        List<CopyProof> copies = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            var copy = new CopyProof(r.U32(), (StoreCondition)r.U8(), (ProofStep)r.U8(), r.Flag());
+            copies.Add(copy.Missing == 0 ? copy with { Missing = null } : copy);
+        }
+        List<LinkProof> links = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8()));
+        }
+        return new Proof(member, copies, links);
+    }
+
+    /// <summary>A tunnel could compress zeros into one short packet.</summary>
+    private void WritePadding(ByteWriter writer)
+    {
+        var draws = new SplitMix64(Number);
+        for (var written = 0; written < LaneProbe.Bytes; written += sizeof(ulong))
+        {
+            writer.U64(draws.Next());
+        }
+    }
+}

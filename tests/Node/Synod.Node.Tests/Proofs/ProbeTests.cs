@@ -1,0 +1,84 @@
+using Synod.Node.Proofs;
+using Synod.Paxos;
+
+namespace Synod.Node.Tests.Proofs;
+
+public sealed class ProbeTests
+{
+    private readonly List<TaskCompletionSource<bool>> _attempts = [];
+    private Instant _now;
+
+    [Fact]
+    public void A_success_answers_the_questions_of_one_second()
+    {
+        var probe = new Probe(Attempt);
+        Ask(probe, milliseconds: 10);
+        _attempts[0].SetResult(true);
+
+        Ask(probe, 900);
+        Assert.True(probe.IsProved);
+        Assert.Single(_attempts);
+
+        Ask(probe, 200);
+        Assert.Equal(2, _attempts.Count);
+        Assert.True(probe.DelaysAnswer(_now));
+    }
+
+    [Fact]
+    public void A_late_success_proves_nothing()
+    {
+        var probe = new Probe(Attempt);
+        Ask(probe, 2100);
+        _attempts[0].SetResult(true);
+
+        Ask(probe, 10);
+        Assert.False(probe.IsProved);
+
+        _attempts[1].SetResult(true);
+        Ask(probe, 10);
+        Assert.True(probe.IsProved);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 3)]
+    public void A_step_that_hangs_is_repeated_only_if_it_can_get_lost(bool canGetLost, int attempts)
+    {
+        var probe = new Probe(Attempt) { CanGetLost = canGetLost };
+
+        Ask(probe, 5000);
+
+        Assert.Equal(attempts, _attempts.Count);
+        Assert.False(probe.IsProved);
+        Assert.False(probe.DelaysAnswer(_now));
+    }
+
+    [Fact]
+    public void A_quick_failure_is_repeated_within_the_same_question()
+    {
+        var probe = new Probe(Attempt);
+        Ask(probe, 10);
+        _attempts[0].SetResult(false);
+
+        Ask(probe, 300);
+
+        Assert.Equal(2, _attempts.Count);
+        Assert.True(probe.DelaysAnswer(_now));
+    }
+
+    private Task<bool> Attempt()
+    {
+        _attempts.Add(new TaskCompletionSource<bool>());
+        return _attempts[^1].Task;
+    }
+
+    private void Ask(Probe probe, int milliseconds)
+    {
+        for (var passed = 0; passed < milliseconds; passed += 10)
+        {
+            probe.Want(_now);
+            probe.Turn(_now);
+            _now += TimeSpan.FromMilliseconds(10);
+        }
+    }
+}
