@@ -18,13 +18,16 @@ internal sealed class Line
     /// <summary>The rate; 0 if it has no limit.</summary>
     public long BytesPerSecond { get; set; }
 
+    /// <summary>If it is set, the other lanes have no limit.</summary>
+    public PeerLane? OnlyLane { get; set; }
+
     /// <summary>All bytes that were queued.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Queues a frame. Returns the time until its last byte has left, or null if the queue is full.</summary>
     public TimeSpan? TryEnqueue(Instant now, PeerLane lane, int length)
     {
-        if (BytesPerSecond == 0)
+        if (BytesPerSecond == 0 || lane != (OnlyLane ?? lane))
         {
             Bytes += length;
             return TimeSpan.Zero;

@@ -83,6 +83,12 @@ internal sealed partial class SimulatedNetwork
         }
     }
 
+    /// <summary>Breaks the connection of one lane; both ends notice.</summary>
+    public void Reset(int one, int other, PeerLane lane) => Break(Between(one, other, lane), "connection reset");
+
+    /// <summary>A number that changes with each new connection of a lane.</summary>
+    public ulong ConnectionOf(int one, int other, PeerLane lane) => Between(one, other, lane).Connection;
+
     /// <summary>
     /// Breaks the connections between two machines. Only the first one notices at once; the other hears nothing more.
     /// </summary>

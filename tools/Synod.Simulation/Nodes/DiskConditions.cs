@@ -9,6 +9,9 @@ namespace Synod.Simulation.Nodes;
 /// <summary>How a machine's disk behaves; it outlives the processes.</summary>
 internal sealed class DiskConditions
 {
+    /// <summary>How often a caller that waits for a frozen disk looks at it again.</summary>
+    public static readonly TimeSpan FrozenPoll = TimeSpan.FromMilliseconds(200);
+
     /// <summary>The quickest sync.</summary>
     public TimeSpan SyncLeast { get; set; } = TimeSpan.FromMicroseconds(100);
 
@@ -23,6 +26,12 @@ internal sealed class DiskConditions
 
     /// <summary>Nothing completes before this instant.</summary>
     public Instant StalledUntil { get; set; }
+
+    /// <summary>Nothing completes, and the end is not known yet.</summary>
+    public bool IsFrozen { get; set; }
+
+    /// <summary>In whole nodes: each write of a journal or a chunk fails.</summary>
+    public bool FailsWrites { get; set; }
 
     /// <summary>A write without a sync blocks its thread as long as a sync, as on a frozen file system.</summary>
     public bool BlocksWrites { get; set; }
@@ -61,6 +70,8 @@ internal sealed class DiskConditions
         SyncMost = TimeSpan.FromMilliseconds(1);
         Spikes = 0;
         StalledUntil = default;
+        IsFrozen = false;
+        FailsWrites = false;
         BlocksWrites = false;
         NextFault = DiskFault.None;
     }

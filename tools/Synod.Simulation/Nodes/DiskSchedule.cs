@@ -72,6 +72,11 @@ internal sealed class DiskSchedule(Scheduler scheduler, DiskConditions condition
         {
             return;
         }
+        if (conditions.IsFrozen)
+        {
+            CompleteAt(scheduler.Now + DiskConditions.FrozenPoll, process, disk, request, operation);
+            return;
+        }
         if (conditions.StalledUntil > scheduler.Now)
         {
             var done = conditions.StalledUntil + chance.Between(conditions.SyncLeast, conditions.SyncMost);

@@ -4,6 +4,7 @@ using Synod.Hosting.Cluster;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Files;
+using Synod.Simulation.WholeNodes.Machines;
 
 namespace Synod.Simulation.WholeNodes;
 
@@ -17,7 +18,6 @@ internal sealed class NodeMachine
     {
         (World, Index, Chance, Url) = (world, index, chance, new NodeUrl($"m{index + 1}", 2380));
         Disk = new NodeDisk(chance);
-        Schedule = new DiskSchedule(world.Scheduler, Conditions, chance, index);
     }
 
     public NodeWorld World { get; }
@@ -33,7 +33,8 @@ internal sealed class NodeMachine
 
     public DiskConditions Conditions { get; } = new();
 
-    public DiskSchedule Schedule { get; }
+    /// <summary>The directories that have conditions of their own. Add them before the node starts.</summary>
+    public Dictionary<string, DiskConditions> Mounts { get; } = [];
 
     public CommandLine Settings { get; set; } = null!;
 
@@ -64,6 +65,9 @@ internal sealed class NodeMachine
     /// <summary>The actor that gets an exception when it next sends a frame or changes a file, or null.</summary>
     public string? FailingActor { get; set; }
 
+    /// <summary>It lasts until it is set to null, also across restarts.</summary>
+    public ActorFault? ActorFault { get; set; }
+
     /// <summary>Why the node has last stopped, or refused to start.</summary>
     public string? LastStop { get; set; }
 
@@ -77,6 +81,8 @@ internal sealed class NodeMachine
     public bool IsReady => Process is { IsServing: true } process && (World.Bug == NodeBug.ReadyWithoutVote
         ? process.Keys.Node.Status is { Serving: true, Leader.Number: not 0 }
         : process.State.Phase == NodePhase.Ready);
+
+    public DiskConditions ConditionsOf(string directory) => Mounts.GetValueOrDefault(directory, Conditions);
 
     public void Start()
     {

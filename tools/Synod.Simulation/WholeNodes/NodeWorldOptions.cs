@@ -105,7 +105,7 @@ internal sealed class NodeWorldOptions
 
     public JournalOptions Journal { get; set; }
 
-    public SnapshotOptions Snapshots { get; }
+    public SnapshotOptions Snapshots { get; init; }
 
     /// <summary>When the values of the keys move to files; null for the sizes of the product.</summary>
     public ValueOptions? Values { get; }

@@ -20,6 +20,8 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
 
     private bool IsOpen => directory.Owner == this;
 
+    private DiskConditions Conditions => process.Host.ConditionsOf(path);
+
     public bool HoldsOpen(string name) => _handles.Exists(handle => handle.OpenFiles.Contains(name));
 
     public IDisk OpenDisk()
@@ -34,7 +36,7 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
         {
             directory[name] = file = new SimulatedUnsyncedFile(new byte[bytes]);
         }
-        return new BlockingFile(file, process);
+        return new BlockingFile(file, process, Conditions);
     }
 
     public void Dispose()
@@ -49,6 +51,10 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
 
     private DiskFault FaultOf(in DiskRequest request)
     {
+        if (Conditions.FailsWrites && request.Operation == DiskOperation.WriteAndSync)
+        {
+            return DiskFault.WriteFails;
+        }
         var replaces = request.Operation
             is DiskOperation.CreateZeroFilled or DiskOperation.ReplaceWhole or DiskOperation.FinishAside;
         var grows = request.Operation == DiskOperation.CreateZeroFilled ? request.Length
@@ -67,15 +73,16 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
     }
 
     /// <summary>See <see cref="DiskConditions.BlocksWrites"/>.</summary>
-    private sealed class BlockingFile(IUnsyncedFile file, SimulatedProcess process) : IUnsyncedFile
+    private sealed class BlockingFile(IUnsyncedFile file, SimulatedProcess process, DiskConditions conditions)
+        : IUnsyncedFile
     {
         public int Read(Span<byte> into) => file.Read(into);
 
         public string? Write(long offset, ReadOnlySpan<byte> bytes)
         {
-            if (process.Host.Conditions.BlocksWrites && process.CurrentActor is TimedActor actor)
+            if (conditions.BlocksWrites && process.CurrentActor is TimedActor actor)
             {
-                actor.WaitForDisk();
+                actor.WaitForDisk(conditions);
             }
             return file.Write(offset, bytes);
         }
@@ -95,7 +102,10 @@ internal sealed class LockedFiles(string path, SimulatedDirectory directory, Nod
         public Handle(LockedFiles files, SimulatedMedium medium, SimulatedProcess process)
         {
             (_files, _process) = (files, process);
-            (_atOnce, _timed) = (medium.Open(), process.Host.Schedule.Open(medium, this));
+            var host = process.Host;
+            _atOnce = medium.Open();
+            _timed = new DiskSchedule(host.World.Scheduler, files.Conditions, host.Chance, host.Index)
+                .Open(medium, this);
             _atOnce.FaultOf = _timed.FaultOf = request => files.FaultOf(request);
         }
 

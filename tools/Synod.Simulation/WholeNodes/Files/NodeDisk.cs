@@ -12,6 +12,7 @@ namespace Synod.Simulation.WholeNodes.Files;
 internal sealed class NodeDisk(Chance chance)
 {
     public static readonly string DataDirectory = Path.Combine("data", "node");
+    public static readonly string ChunksDirectory = Path.Combine(DataDirectory, BlobKind.ChunksName);
 
     private const long CapacityDefault = 16L << 30;
 
@@ -42,7 +43,7 @@ internal sealed class NodeDisk(Chance chance)
     public SimulatedMedium this[StoreName store] => Find(PathOf(store))!.Medium;
 
     /// <summary>The directory of the chunks; null if there is none.</summary>
-    public SimulatedDirectory? Chunks => Find(Path.Combine(DataDirectory, BlobKind.ChunksName));
+    public SimulatedDirectory? Chunks => Find(ChunksDirectory);
 
     public DirectoryRecord? Record => new DataDirectory(this[StoreName.Keys].Open()).Record;
 
@@ -133,7 +134,7 @@ internal sealed class NodeDisk(Chance chance)
         return copy;
     }
 
-    private static string PathOf(StoreName store) =>
+    public static string PathOf(StoreName store) =>
         store == StoreName.Registers ? Path.Combine(DataDirectory, RegisterKind.Place.Name)
         : store == StoreName.Objects ? Path.Combine(DataDirectory, BlobKind.Metadata.Name)
         : StoreKinds.Of(store)!.OwnDirectory(DataDirectory, store) ?? DataDirectory;

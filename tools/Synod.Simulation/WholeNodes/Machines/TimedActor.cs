@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Files;
 
 namespace Synod.Simulation.WholeNodes.Machines;
 
@@ -19,6 +20,7 @@ internal sealed class TimedActor : IActor, IActorProcess
     private Func<Instant, Instant> _present;
     private Instant _next;
     private Instant _blockedUntil;
+    private DiskConditions? _blockedBy;
     private bool _isStarted;
     private bool _isTurning;
 
@@ -31,6 +33,10 @@ internal sealed class TimedActor : IActor, IActorProcess
         {
             try
             {
+                if (Fault is { Throws: true })
+                {
+                    throw new ActorFailedException();
+                }
                 _next = _present(LastTurn = process.Now);
             }
             catch (ActorFailedException failure)
@@ -42,6 +48,11 @@ internal sealed class TimedActor : IActor, IActorProcess
     }
 
     public string Name { get; }
+
+    /// <summary>How many actors of this name the process has created before.</summary>
+    public int Number { get; init; }
+
+    public DiskConditions ChunkDisk => _process.Host.ConditionsOf(NodeDisk.ChunksDirectory);
 
     /// <summary>Files of chunks take no time themselves, so their actors wait for the disk before a turn.</summary>
     public bool WritesChunks { get; }
@@ -58,6 +69,14 @@ internal sealed class TimedActor : IActor, IActorProcess
 
     public DriftingClock Clock => _process.Clock;
 
+    private ActorFault? Fault =>
+        _process.Host.ActorFault is { } fault && fault.Name == Name && Number == (fault.Number ?? Number)
+            ? fault
+            : null;
+
+    private bool Hangs =>
+        Fault is { Hangs: true } || _blockedBy is { IsFrozen: true } || (WritesChunks && ChunkDisk.IsFrozen);
+
     public void Start()
     {
         _isStarted = true;
@@ -71,7 +90,8 @@ internal sealed class TimedActor : IActor, IActorProcess
     public void TurnOrWake(Func<Instant, Instant> turn)
     {
         var due = _next;
-        if (!IsRunning || _isTurning || _process.Host.Chance.OneIn(2) || Turn(turn) < due || _next <= LastTurn)
+        if (!IsRunning || _isTurning || Fault is not null || Hangs || _process.Host.Chance.OneIn(2)
+            || Turn(turn) < due || _next <= LastTurn)
         {
             Wake();
         }
@@ -90,7 +110,7 @@ internal sealed class TimedActor : IActor, IActorProcess
     public void Dispose() => Check.That(!IsRunning);
 
     public TimeSpan TurnLatency() => WritesChunks
-        ? _process.Host.Conditions.DoneAt(Scheduler.Now, _process.Host.Chance) - Scheduler.Now
+        ? ChunkDisk.DoneAt(Scheduler.Now, _process.Host.Chance) - Scheduler.Now
         : _process.TurnLatency();
 
     public void AfterTurn(string actor)
@@ -98,14 +118,31 @@ internal sealed class TimedActor : IActor, IActorProcess
     }
 
     /// <summary>A turn is atomic, so the wait of a call that blocks its thread comes after the present turn.</summary>
-    public void WaitForDisk() => _blockedUntil = _process.Host.Conditions.DoneAt(Scheduler.Now, _process.Host.Chance);
+    public void WaitForDisk(DiskConditions disk)
+    {
+        _blockedBy = disk;
+        _blockedUntil = disk.DoneAt(Scheduler.Now, _process.Host.Chance);
+    }
 
     private Instant TurnUnlessBlocked()
     {
+        if (Hangs)
+        {
+            return _process.Now + DiskConditions.FrozenPoll;
+        }
+        _blockedBy = null;
         var from = Name == "apply" && _process.Host.AppliesFrom > _blockedUntil
             ? _process.Host.AppliesFrom
             : _blockedUntil;
-        return Scheduler.Now < from ? Clock.Read(from) : Turn(_turn);
+        if (Scheduler.Now < from)
+        {
+            return Clock.Read(from);
+        }
+        if (Fault is { } fault)
+        {
+            _blockedUntil = Scheduler.Now + fault.Pause;
+        }
+        return Turn(_turn);
     }
 
     private Instant Turn(Func<Instant, Instant> turn)

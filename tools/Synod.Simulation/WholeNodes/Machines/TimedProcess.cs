@@ -18,6 +18,7 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
     private const int DriftPartsPerMillionMax = 300;
 
     private readonly Context _context;
+    private readonly Dictionary<string, int> _actorsByName = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
 
     public TimedProcess(NodeMachine host)
@@ -42,8 +43,12 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
     public DriftingClock Clock { get; }
 
     public override IActor CreateActor(
-        string name, Func<Instant, Instant> turn, Action<IActor, Exception> failed, ActorRole role = ActorRole.Plain) =>
-        new TimedActor(this, name, turn, failed);
+        string name, Func<Instant, Instant> turn, Action<IActor, Exception> failed, ActorRole role = ActorRole.Plain)
+    {
+        var number = _actorsByName.GetValueOrDefault(name);
+        _actorsByName[name] = number + 1;
+        return new TimedActor(this, name, turn, failed) { Number = number };
+    }
 
     public override void Pause() => throw new InvalidOperationException("A running node must not block.");
 
@@ -62,7 +67,8 @@ internal sealed class TimedProcess : SimulatedProcess, IActorProcess
             throw new ProcessEndedException();
         }
         MayFailActor();
-        if (Host.FailsChunkWrites && CurrentActor is TimedActor { WritesChunks: true })
+        if (CurrentActor is TimedActor { WritesChunks: true } actor
+            && (Host.FailsChunkWrites || actor.ChunkDisk.FailsWrites))
         {
             throw new IOException($"{SimulatedDisk.FaultText}: input/output error");
         }

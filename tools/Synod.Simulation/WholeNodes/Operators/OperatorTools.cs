@@ -237,7 +237,17 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         }
     }
 
-    private static MemberEntry? EntryOf(string name, MemberList? list) =>
+    /// <returns>Whether the member has answered that the change is done.</returns>
+    public async Task<bool> AskAsync(NodeProcess process, MemberChange change)
+    {
+        var request = new Request(change);
+        process.Keys.Node.Submit(request);
+        var answer = await NodeClients.AwaitAsync(process, request.Ended.Task);
+        world.Scheduler.Say($"{change}: {answer}");
+        return answer == "done";
+    }
+
+    public static MemberEntry? EntryOf(string name, MemberList? list) =>
         list?.Members.FirstOrDefault(member => member.Name == name);
 
     /// <returns>The list that shows the change.</returns>
@@ -247,9 +257,7 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         {
             if (chance.Pick(Members).Process is { IsServing: true } process)
             {
-                var request = new Request(change);
-                process.Keys.Node.Submit(request);
-                world.Scheduler.Say($"{change}: {await NodeClients.AwaitAsync(process, request.Ended.Task)}");
+                await AskAsync(process, change);
             }
             return List is { } list && isDone(list);
         });
