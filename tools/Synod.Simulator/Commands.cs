@@ -144,7 +144,7 @@ internal static class Commands
 
     private static void RequireWorlds(ArgumentResult given)
     {
-        var names = WorldKinds.All.Select(static kind => kind.Name).ToList();
+        var names = WorldKinds.Known.Select(static kind => kind.Name).ToList();
         foreach (var token in given.Tokens.Where(token => !names.Contains(token.Value)))
         {
             given.AddError($"There is no world \"{token.Value}\". The worlds are: {string.Join(' ', names)}");

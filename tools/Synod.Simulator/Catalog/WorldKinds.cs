@@ -28,5 +28,8 @@ internal static class WorldKinds
         LifeWorlds.ThreeCopies,
     ];
 
-    public static WorldKind Named(string name) => All.Single(kind => kind.Name == name);
+    /// <summary>Also the kinds that run only by their name, because the product still fails in them.</summary>
+    public static IReadOnlyList<WorldKind> Known { get; } = [.. All, PartialFaultWorlds.PartialFaults];
+
+    public static WorldKind Named(string name) => Known.Single(kind => kind.Name == name);
 }
