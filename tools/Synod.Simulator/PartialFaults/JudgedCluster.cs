@@ -69,7 +69,7 @@ internal sealed class JudgedCluster
         {
             return null;
         }
-        var status = process.CallAsync<NodeState>(static async life => await life.Health.CheckAsync());
+        var status = process.CallAsync<NodeState>(static async life => await life.Health.ProveAsync());
         if (await Task.WhenAny(status, World.Routines.DelayAsync(AnswerWithin)) != status)
         {
             Complain("status", $"{member} does not answer");

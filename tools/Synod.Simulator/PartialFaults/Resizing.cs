@@ -1,3 +1,4 @@
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Operators;
@@ -25,6 +26,7 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
         machine.Disk.IsSuspect = fault.IsActive; // A new member that reaches no other one ends, and starts again.
         Tools.Start(machine);
         await CompleteAsync($"{machine} gets no vote", () => Task.FromResult(EntryOf(machine)?.IsVoter == true));
+        await CompleteAsync($"{machine} gets no copies", () => HasCopiesAsync(name));
         machine.Say("votes");
     }
 
@@ -47,6 +49,14 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
     }
 
     private MemberEntry? EntryOf(NodeMachine machine) => OperatorTools.EntryOf(machine.Settings.Name, Tools.List);
+
+    private async Task<bool> HasCopiesAsync(string name)
+    {
+        var asked = cluster.Running()[0];
+        return await cluster.StatusAsync(asked) is { Phase: NodePhase.Ready or NodePhase.Joining }
+            && asked.Reachable?.Life.Health.Weaknesses
+                .All(each => each.Member != name || each.Cause is "disk_full" or "chunks_missing") == true;
+    }
 
     private async Task<bool> AskAsync(MemberChange change)
     {
