@@ -11,6 +11,7 @@ using Synod.Node.Limits;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Keys;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;
@@ -148,8 +149,8 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         var discovery =
             new MemberDiscovery(setup, own with { Name = settings.Name }, record.Identity, _inquiry, _fault);
         var actors = parts.Add(new LogActors(setup.Machine, setup.Log, _fault.Raise, settings.TurnsInline));
-        var links = parts.Add(new NodeLinks(
-            setup, record, limits.Memory, actors, asked => epoch.Answer(asked) ?? discovery.Answer(asked), _fault));
+        var firstSlots = new FirstSlots(setup, _inquiry);
+        var links = parts.Add(new NodeLinks(setup, record, limits.Memory, actors, Answer, _fault));
         links.Peers.SetMembers(list is null ? members : discovery.Reachable(list));
         var journals = new NodeJournals(setup.Machine, links.Progress, setup.Log);
         var watch = parts.Add(new JournalWatch(StoreName.Keys, journals));
@@ -157,7 +158,14 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         keys.Observer.MemberListChanged += discovery.Wake;
         var shownId = record.ClusterId.ToString("x", CultureInfo.InvariantCulture); // As etcd's tools print it.
         setup.Log.Starting(settings.Name, record.Node, shownId, directory.Files.Path, setup.Machine.Version);
-        return (new StoreContext(setup, directory, limits, links, journals, keys, _fault), discovery);
+        var context = new StoreContext(setup, directory, limits, links, journals, keys, _fault)
+        {
+            FirstSlots = firstSlots,
+        };
+        return (context, discovery);
+
+        byte[] Answer(byte[] asked) =>
+            epoch.Answer(asked) ?? firstSlots.Answer(asked) ?? discovery.Answer(asked);
     }
 
     /// <returns>The record with the list that a caller has brought; null if the start goes on.</returns>

@@ -4,6 +4,7 @@ using Synod.Node.Directories;
 using Synod.Node.Limits;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
+using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Keys;
 using Synod.Paxos;
 
@@ -21,6 +22,8 @@ internal sealed record StoreContext(
     NodeSetup Setup, NodeDirectory Directory, NodeLimits Limits, NodeLinks Links, NodeJournals Journals, KeysStore Keys,
     NodeFault Fault)
 {
+    public required FirstSlots FirstSlots { get; init; }
+
     public Machine Machine => Setup.Machine;
 
     public NodeSettings Settings => Setup.Settings;

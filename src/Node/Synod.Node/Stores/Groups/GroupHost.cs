@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Snapshots;
 using Synod.Hosting;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
@@ -53,6 +54,9 @@ internal sealed class GroupHost : IAsyncDisposable
 
     /// <summary>Whether a fault has stopped the group.</summary>
     public bool HasFault => _hasFault;
+
+    /// <summary>Whether the group runs without links, until <see cref="FirstSlots"/> knows where it begins.</summary>
+    public bool AwaitsFirstSlot { get; private set; }
 
     /// <summary>The node of the group.</summary>
     public StateMachineNode Node { get; private set; } = null!;
@@ -195,13 +199,14 @@ internal sealed class GroupHost : IAsyncDisposable
                 + "group is missing. The state belongs to another log: move it away, and the group is filled by the other "
                 + "members");
         }
+        Begin(directory, options, machine);
         var name = new GroupName(Name, (peer, other) =>
             Order.Report(members.FirstOrDefault(member => member.Id == peer)?.Name ?? peer.ToString(), other));
         Node = new StateMachineNode(
             host.Tune(options), machine, service,
             new NodeEnvironment(
                 directory.Identity, journal,
-                _links.Open(_group.Number, directory.Record.Identity, _actors.WakeCore, name),
+                OpenLinks(directory, name),
                 new LogObserver(Log, members, Fault) { IsFaultFinal = () => TemporaryCause is null },
                 host.NextRandom(), _actors.Wakes));
         Copy = new LogCopy(_group.StoreName, Node) { WasActive = directory.Record.Active };
@@ -209,6 +214,25 @@ internal sealed class GroupHost : IAsyncDisposable
             ? [.. StoreProbes.OfLog(Node), StoreProbes.OfStateFiles(Node, probeFile)]
             : StoreProbes.OfLog(Node);
         await RecoverAsync(directory, cancellation);
+    }
+
+    private void Begin(NodeDirectory directory, NodeOptions options, IStateMachine empty)
+    {
+        var first = _context.FirstSlots.Open(_group, directory, options.Members, _context.Keys);
+        AwaitsFirstSlot = first is null;
+        if (first is { Number: > 0 } slot && empty is not UnavailableState)
+        {
+            FirstSnapshot.Write(options, slot, empty, new OfflineFiles(_context.Machine).OpenSnapshot(_files, slot));
+        }
+    }
+
+    private IPeers OpenLinks(NodeDirectory directory, GroupName name)
+    {
+        if (AwaitsFirstSlot)
+        {
+            return new NoPeers();
+        }
+        return _links.Open(_group.Number, directory.Record.Identity, _actors.WakeCore, name);
     }
 
     private IStateMachine CreateMachine(string state, bool hasRun)

@@ -52,6 +52,7 @@ public sealed record GroupOptions
     /// <summary>
     /// For a state that gives clients growing numbers: skips so many of them. A recovery calls it and skips slots too,
     /// because the lost members can have used both. A restore skips only slots. Null leaves the group as it is.
+    /// If such a group is added after a restore or a recovery, its slots begin above the earlier numbers too.
     /// </summary>
     public Action<IStateMachine, long>? SkipNumbers { get; init; }
 

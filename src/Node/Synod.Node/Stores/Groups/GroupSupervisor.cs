@@ -15,7 +15,8 @@ namespace Synod.Node.Stores.Groups;
 
 /// <summary>
 /// Opens a group again after a <see cref="StateStorageException.IsTemporary">temporary</see> fault. The
-/// group then recovers from its files, as after a crash of the process.
+/// group then recovers from its files, as after a crash of the process. A group that has waited for its
+/// <see cref="FirstSlots">first slot</see> opens again too.
 /// </summary>
 /// <param name="first">The opened group.</param>
 /// <param name="options">Its code.</param>
@@ -100,7 +101,7 @@ internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, Sto
 
     private async Task SuperviseAsync(CancellationToken stopping)
     {
-        for (var started = context.Machine.Now; await _current.AwaitFaultAsync(stopping); started = context.Machine.Now)
+        for (var started = context.Machine.Now; await AwaitReopeningAsync(stopping); started = context.Machine.Now)
         {
             _pause = context.Machine.Now - started > PauseMax ? PauseMin : _pause;
             if (!await _current.CloseAsync())
@@ -120,6 +121,18 @@ internal sealed class GroupSupervisor(GroupHost first, GroupOptions options, Sto
                 _log.GroupRunsAgain(_current.Name);
             }
         }
+    }
+
+    /// <returns>False after a fault that is final.</returns>
+    private async Task<bool> AwaitReopeningAsync(CancellationToken stopping)
+    {
+        if (!_current.AwaitsFirstSlot)
+        {
+            return await _current.AwaitFaultAsync(stopping);
+        }
+        await context.FirstSlots.AgreeAsync(options.Number, context.Keys, stopping);
+        _current.Node.Stop();
+        return true;
     }
 
     private async Task<GroupHost> OpenAgainAsync(CancellationToken stopping)

@@ -121,17 +121,4 @@ internal static class LoneLog
     {
         // The loop gives all actors their turns, and looks for faults.
     }
-
-    private sealed class NoPeers : IPeers
-    {
-        public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => false;
-
-        public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk)
-        {
-            e = default;
-            return false;
-        }
-
-        public void Refuse(NodeId peer, string reason) => Nothing();
-    }
 }
