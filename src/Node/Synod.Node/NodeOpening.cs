@@ -115,7 +115,9 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         var directory = await new ClusterJoin(setup, _inquiry).OpenAsync(files, cancellation);
         var epoch = new EpochStart(setup, directory);
         await epoch.RunAsync(_inquiry, cancellation);
-        var (context, discovery) = Connect(directory, limits, epoch);
+        var address = parts.Add(new AddressCheck(setup, _inquiry, directory.Record, _fault));
+        await address.RunAsync(cancellation);
+        var (context, discovery) = Connect(directory, limits, epoch, address);
         var stores = parts.Add(new HostedStores(context));
         _fault.Raised += stores.Stop;
         try
@@ -129,6 +131,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
                 return null;
             }
             await context.Links.Progress.StartAsync(_inquiry, setup, () => discovery.LaterList, cancellation);
+            address.Watch(context.Board);
             return new NodeLife(context, stores, discovery, parts);
         }
         finally
@@ -138,7 +141,8 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
     }
 
     /// <summary>Builds the links and the keys. Neither reads or sends anything yet.</summary>
-    private (StoreContext, MemberDiscovery) Connect(NodeDirectory directory, NodeLimits limits, EpochStart epoch)
+    private (StoreContext, MemberDiscovery) Connect(
+        NodeDirectory directory, NodeLimits limits, EpochStart epoch, AddressCheck address)
     {
         var (record, settings) = (directory.Record, setup.Settings);
         var list = MemberListCodec.Read(record.MemberList);
@@ -165,7 +169,7 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
         return (context, discovery);
 
         byte[] Answer(byte[] asked) =>
-            epoch.Answer(asked) ?? firstSlots.Answer(asked) ?? discovery.Answer(asked);
+            epoch.Answer(asked) ?? firstSlots.Answer(asked) ?? address.Answer(asked) ?? discovery.Answer(asked);
     }
 
     /// <returns>The record with the list that a caller has brought; null if the start goes on.</returns>

@@ -25,7 +25,7 @@ internal static class CheckRules
         IEnumerable<Finding> all =
         [
             .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfStates(reported), .. OfSize(cluster),
-            .. Warnings(cluster.Members),
+            .. OfDuplicates(cluster), .. Warnings(cluster.Members),
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
@@ -77,6 +77,13 @@ internal static class CheckRules
         select new Finding(
             "alarm", "", $"the alarm {kind} is raised, so writes are refused",
             "Remove the cause that the log names, and run etcdctl alarm disarm if the alarm stays.");
+
+    private static IEnumerable<Finding> OfDuplicates(ClusterFacts cluster) =>
+        from each in cluster.Duplicates
+        select new Finding(
+            "duplicate", each.Member.ToString(),
+            $"its address is {each.Member.PeerUrl}, but a second process was started as this member at {each.WaitsAt}",
+            "Stop the second process. A further member needs synod member add and an empty data directory.");
 
     /// <summary>Such a member still stores and votes, so it is ready and weakens no store.</summary>
     private static IEnumerable<Finding> OfStates(List<CheckedMember> reported) =>

@@ -17,6 +17,8 @@ internal sealed record ClusterFacts(DateTimeOffset Now, IReadOnlyList<CheckedMem
 
     /// <summary>The kinds of the raised alarms, as etcd's tools name them.</summary>
     public IReadOnlyList<string> Alarms { get; init; } = [];
+
+    public IReadOnlyList<Duplicate> Duplicates { get; init; } = [];
 }
 
 /// <param name="Name">The name of the member.</param>

@@ -29,6 +29,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
             NeedsLogin = context.Keys.NeedsLogin,
             Voters = _keys.Membership.List?.Members.Count(StrengthRules.ShouldVote),
             Weaknesses = health.Weaknesses,
+            Duplicates = [.. context.Links.Duplicates.All],
             Alarms =
             [
                 .. context.Keys.Observer.AlarmsRaised.Select(static alarm => alarm.Kind.ToString().ToUpperInvariant())

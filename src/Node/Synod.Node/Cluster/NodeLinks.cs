@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Engine.Groups;
 using Synod.Engine.Membership;
 using Synod.Hosting.Limits;
+using Synod.Node.Checkup;
 using Synod.Node.Flow;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
@@ -33,6 +34,7 @@ internal sealed class NodeLinks : IAsyncDisposable
         (_thread, _log) = (setup.Machine.CreateActor("links", now => _shared!.Turn(now), fault.ActorFailed), setup.Log);
         _self = record.Node;
         Copies = new WaitingCopies(setup.Machine, () => _board?.List, setup.Settings.ElectionTimeout);
+        Duplicates = new Duplicates(setup, () => _board?.List);
         var connections = setup.Network.OpenLinks(new LinkSettings(
             setup.Settings.Name, record, memory, ToOwner(keys.WakeCore, _thread.Wake),
             ToOwner(keys.TakeInput, _thread.TurnOrWake), Answer));
@@ -44,12 +46,15 @@ internal sealed class NodeLinks : IAsyncDisposable
         byte[] Answer(byte[] inquiry)
         {
             Copies.Take(inquiry);
+            Duplicates.Take(inquiry);
             return Progress!.Answer(inquiry) ?? answer(inquiry);
         }
     }
 
     /// <summary>The members that wait with a copied data directory.</summary>
     public WaitingCopies Copies { get; }
+
+    public Duplicates Duplicates { get; }
 
     /// <summary>The connections.</summary>
     public PacedLinks Peers { get; }

@@ -48,4 +48,16 @@ internal static partial class CopyLog
         "the file birth cannot be written: {Reason}. The next start may not know whether the data directory is a copy. "
         + "Check the disk")]
     public static partial void BirthNotKept(this ILogger log, string reason);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "another process runs as {Member} at its address {Address}, so this one at {Own} waits. Stop it. To move the "
+        + "member, stop both, run synod member update, and start this one again")]
+    public static partial void DuplicateWaits(this ILogger log, string member, object address, object own);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "{Member} has the address {Address}, but a second process was started as that member at {Second}. It gets "
+        + "no links. Stop it")]
+    public static partial void DuplicateFound(this ILogger log, string member, string address, object second);
 }
