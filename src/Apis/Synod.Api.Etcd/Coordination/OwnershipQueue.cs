@@ -3,7 +3,6 @@ using Synod.Api.Etcd.Leases;
 using Synod.Coordination;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Coordination;
-using Synod.KeyValue.Leases;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Watches;
@@ -40,10 +39,6 @@ internal sealed class OwnershipQueue(
     /// <summary>The time to live of a lease that is created because the request has none.</summary>
     public const long OwnLeaseTtlSeconds = 60;
 
-    /// <summary>The number of renewals within one time to live.</summary>
-    private const int RenewalsPerTtl = 3;
-    private const long RenewalSecondsMax = 24 * 3600;
-
     /// <summary>The store, with the rights of the caller.</summary>
     public StoreAccess Store => access;
 
@@ -52,7 +47,7 @@ internal sealed class OwnershipQueue(
     /// deleted, unless another request may rely on it.
     /// </summary>
     /// <param name="name">The name of the lock or election.</param>
-    /// <param name="lease">The lease, or 0 to create one. It is renewed during the wait.</param>
+    /// <param name="lease">The lease, or 0 to create one. See <see cref="WaiterLease"/>.</param>
     /// <param name="value">The value of the key. An existing key gets it at the end of the wait.</param>
     /// <param name="lost">The status if the key is deleted during the wait, for example because its lease
     /// expired.</param>
@@ -206,7 +201,7 @@ internal sealed class OwnershipQueue(
                 {
                     return position;
                 }
-                renewing ??= KeepAliveAsync(mine.Lease, done.Token);
+                renewing ??= new WaiterLease(access, renewals, time, mine).KeepAliveAsync(done.Token);
                 await access.WaitForChangeAsync(
                     [WatchRange.Single(before.Key), WatchRange.Single(mine.Key)], position.Revision + 1,
                     deletesOnly: true, time, cancelled).ConfigureAwait(false);
@@ -219,26 +214,6 @@ internal sealed class OwnershipQueue(
             {
                 await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-        }
-    }
-
-    /// <summary>
-    /// Renews a lease until it expires or until cancellation. The caller notices the expiry because the store then
-    /// deletes the key.
-    /// </summary>
-    private async Task KeepAliveAsync(long lease, CancellationToken done)
-    {
-        while (true)
-        {
-            var renewal = await renewals.RenewAsync(lease, access.Caller).ConfigureAwait(false);
-            if (renewal is { Status.IsOk: true, TtlSeconds: 0 })
-            {
-                return;
-            }
-            // After a failure, retry at the rate of the shortest lease.
-            var ttl = renewal.Status.IsOk ? renewal.TtlSeconds : LeaseLimits.TtlSecondsMin;
-            var pause = TimeSpan.FromSeconds((double)Math.Min(ttl, RenewalSecondsMax) / RenewalsPerTtl);
-            await Task.Delay(pause, time, done).ConfigureAwait(false);
         }
     }
 
