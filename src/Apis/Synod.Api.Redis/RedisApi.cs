@@ -8,6 +8,7 @@ using Synod.Api.Redis.Scripts;
 using Synod.Api.Redis.Sessions;
 using Synod.Hosting;
 using Synod.Hosting.Channels;
+using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
@@ -92,6 +93,7 @@ public sealed class RedisApi : IConnectionApi
         options = options with
         {
             Relay = node.Relay,
+            Cluster = () => ClusterMark.TextOf(node.Node.Node.Membership.List),
             OwnHost =
                 node.Options.AdvertiseClientUrls.Where(static url => url is { SocketFile: null, IsWildcard: false })
                 .Select(static url => url.Host).FirstOrDefault(),

@@ -52,6 +52,9 @@ public sealed record RedisApiOptions
     /// <summary>The id of the running node in INFO. Clients detect a restart by a new id.</summary>
     public string RunId { get; init; } = Guid.NewGuid().ToString("N");
 
+    /// <summary>Returns the mark of the cluster, for INFO.</summary>
+    internal Func<string> Cluster { get; init; } = static () => "";
+
     /// <summary>The users of the cluster; null allows everything to every client.</summary>
     public Authenticator? Authenticator { get; init; }
 

@@ -9,6 +9,7 @@ using Synod.Api.Zeo.Databases;
 using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 
@@ -51,6 +52,8 @@ public sealed class ZeoApi : IConnectionApi
 
     /// <summary>Whether it refuses transactions that would delay other clients for more than about 100 ms.</summary>
     public bool RefusesLongWrites { get; init; }
+
+    internal string Cluster => ClusterMark.TextOf(_members?.List);
 
     internal ClientLog Troubles { get; }
 

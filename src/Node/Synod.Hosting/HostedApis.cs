@@ -35,6 +35,7 @@ internal static class HostedApis
         http.BeforeScrape = life.Health.RefreshAsync;
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup);
         life.Checkup.HostFacts = metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options))).Read;
+        http.NodePages["/identity"] = new IdentityPage(keys.Node);
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)
         {
             Options = options,

@@ -13,6 +13,7 @@ internal sealed class CheckList(
     IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, TextWriter output, TextWriter error)
 {
     private readonly List<string> _failures = [];
+    private readonly EndpointCheck _check = new(endpoints, timeout, credentials);
 
     /// <summary>An endpoint that answers but lacks the page. Its cluster can have members of a later release.</summary>
     private Uri? _older;
@@ -23,6 +24,7 @@ internal sealed class CheckList(
     /// <returns><see cref="ExitCode.Ok"/> only if the cluster was checked, and nothing was found.</returns>
     public async Task<int> PrintAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation)
     {
+        await _check.CompareAsync(cancellation).ConfigureAwait(false);
         var all = await AskAsync(endpoints, cancellation).ConfigureAwait(false);
         if (all is null && _older is not null)
         {
@@ -95,6 +97,11 @@ internal sealed class CheckList(
     {
         foreach (var endpoint in asked)
         {
+            if (!endpoints.Contains(endpoint)
+                && await _check.IsForeignAsync(endpoint, cancellation).ConfigureAwait(false))
+            {
+                continue;
+            }
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             deadline.CancelAfter(timeout);
             try
@@ -125,6 +132,7 @@ internal sealed class CheckList(
         using var answer = await client.GetAsync("/check", cancellation).ConfigureAwait(false);
         if (answer.IsSuccessStatusCode)
         {
+            await _check.AdmitAsync(endpoint, cancellation).ConfigureAwait(false);
             return Read(await answer.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
         }
         _older ??= answer.StatusCode == HttpStatusCode.NotFound ? endpoint : null;

@@ -19,6 +19,8 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     /// <summary>The certificates and the login.</summary>
     public ClientCredentials Credentials { get; init; } = ClientCredentials.None;
 
+    private EndpointCheck Check => field ??= new(endpoints, timeout, Credentials);
+
     /// <summary>Writes one key.</summary>
     public Task<int> PutAsync(string key, string value, CancellationToken cancellation) =>
         ChangeAsync(async client =>
@@ -26,7 +28,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             var request = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
             var answer = await client.PutAsync(request, cancellation).ConfigureAwait(false);
             await output.WriteLineAsync($"OK, revision {answer.Header?.Revision}").ConfigureAwait(false);
-        });
+        }, cancellation);
 
     /// <summary>Deletes one key, or all keys with a prefix.</summary>
     public Task<int> DeleteAsync(string key, bool prefix, CancellationToken cancellation) =>
@@ -36,7 +38,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             var request = new DeleteRangeRequest { Key = range.Key, RangeEnd = range.RangeEnd };
             var answer = await client.DeleteRangeAsync(request, cancellation).ConfigureAwait(false);
             await PrintDeletedAsync(answer.Deleted, answer.Header).ConfigureAwait(false);
-        });
+        }, cancellation);
 
     /// <summary>Deletes the keys with a prefix page by page. It prints their number also after a failure.</summary>
     public Task<int> DeleteInPartsAsync(string prefix, CancellationToken cancellation) =>
@@ -85,7 +87,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
                     await DeletePartAsync(keys[(keys.Length / 2)..]).ConfigureAwait(false);
                 }
             }
-        });
+        }, cancellation);
 
     private Task PrintDeletedAsync(long count, ResponseHeader? header) =>
         output.WriteLineAsync($"{count} {(count == 1 ? "key" : "keys")} deleted, revision {header?.Revision}");
@@ -122,7 +124,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             {
                 await error.WriteLineAsync($"synod: {count} keys in total; --limit omitted some").ConfigureAwait(false);
             }
-        });
+        }, cancellation);
 
     private async Task PrintAsync(RangeResponse page, bool keysOnly)
     {
@@ -147,6 +149,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
                 RangeEnd = range.RangeEnd,
                 StartRevision = revision,
             };
+            client.Admit = endpoint => Check.AdmitWatchAsync(endpoint, cancellation);
             try
             {
                 await foreach (var answer in client.WatchAsync(create, cancellation).ConfigureAwait(false))
@@ -163,7 +166,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
             }
-        });
+        }, cancellation);
 
     /// <summary>Prints the status of all members. Fails if a member or an endpoint does not answer.</summary>
     public Task<int> StatusAsync(bool json, CancellationToken cancellation) =>
@@ -186,7 +189,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
 
     /// <summary>Runs one of the commands <c>synod member</c>.</summary>
     public Task<int> MemberAsync(Func<MemberActions, Task> action, bool isChange, CancellationToken cancellation) =>
-        GuardedAsync(client => action(new MemberActions(client, output, cancellation)), isChange);
+        GuardedAsync(client => action(new MemberActions(client, Check, output, cancellation)), isChange, cancellation);
 
     private static void ThrowIfCanceled(WatchResponse answer)
     {
@@ -205,13 +208,19 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             ? $"DELETE\n{change.Kv.Key.ToStringUtf8()}"
             : $"PUT\n{change.Kv.Key.ToStringUtf8()}\n{change.Kv.Value.ToStringUtf8()}";
 
-    private Task<int> ReadAsync(Func<EtcdClient, Task> action) => GuardedAsync(action, isChange: false);
+    private Task<int> ReadAsync(Func<EtcdClient, Task> action, CancellationToken cancellation) =>
+        GuardedAsync(action, isChange: false, cancellation);
 
-    private Task<int> ChangeAsync(Func<EtcdClient, Task> action) => GuardedAsync(action, isChange: true);
+    private Task<int> ChangeAsync(Func<EtcdClient, Task> action, CancellationToken cancellation) =>
+        GuardedAsync(action, isChange: true, cancellation);
 
-    private async Task<int> GuardedAsync(Func<EtcdClient, Task> action, bool isChange)
+    private async Task<int> GuardedAsync(Func<EtcdClient, Task> action, bool isChange, CancellationToken cancellation)
     {
-        using var client = new EtcdClient(endpoints, timeout, credentials: Credentials);
+        await Check.CompareAsync(cancellation).ConfigureAwait(false);
+        using var client = new EtcdClient(endpoints, timeout, credentials: Credentials)
+        {
+            Admit = endpoint => Check.AdmitAsync(endpoint, cancellation),
+        };
         try
         {
             await action(client).ConfigureAwait(false);

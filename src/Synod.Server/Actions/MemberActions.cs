@@ -7,9 +7,11 @@ namespace Synod.Server.Actions;
 
 /// <summary>The commands <c>synod member</c>. A member is named by its name, its id or its peer URL.</summary>
 /// <param name="client">The cluster.</param>
+/// <param name="check">Recognizes an address of another cluster.</param>
 /// <param name="output">Receives results and progress, line by line.</param>
 /// <param name="cancellation">Ends a wait. The cluster completes a change that it has begun.</param>
-internal sealed class MemberActions(EtcdClient client, TextWriter output, CancellationToken cancellation)
+internal sealed class MemberActions(
+    EtcdClient client, EndpointCheck check, TextWriter output, CancellationToken cancellation)
 {
     private const string QuorumAdvice = "refused, because the other running voters would be no majority. First start "
         + "or remove the members that are down (see synod status), or add one";
@@ -149,7 +151,8 @@ internal sealed class MemberActions(EtcdClient client, TextWriter output, Cancel
         foreach (var endpoint in client.Endpoints.Union(urls.OfType<Uri>()))
         {
             if (await client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation).ConfigureAwait(false)
-                is { Phase: "ready" or "joining" } state)
+                is { Phase: "ready" or "joining" } state
+                && !await check.IsForeignAsync(endpoint, cancellation).ConfigureAwait(false))
             {
                 return state;
             }

@@ -31,6 +31,8 @@ internal static class SnapshotSaving
         ArgumentNullException.ThrowIfNull(syncDirectory);
         ArgumentNullException.ThrowIfNull(output);
         ArgumentNullException.ThrowIfNull(error);
+        await new EndpointCheck(endpoints, timeout, credentials ?? ClientCredentials.None).CompareAsync(cancellation)
+            .ConfigureAwait(false);
         try
         {
             using var client = new EtcdClient(endpoints, timeout, credentials: credentials);

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using Synod.Client.Etcd;
+using Synod.Hosting.Cluster;
 using Synod.Protocol.Etcd;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Actions;
 
@@ -16,11 +18,14 @@ internal sealed class StatusTable(
     private static readonly string[] Headings =
         ["ENDPOINT", "ID", "NAME", "VERSION", "API", "ROLE", "TERM", "INDEX", "DB SIZE", "STATE"];
 
+    private readonly OneCluster _cluster = new();
+
     public async Task<int> PrintAsync(bool json, CancellationToken cancellation)
     {
         using var client = new EtcdClient(endpoints, timeout, credentials: credentials);
         var given = await Task.WhenAll(endpoints.Select(endpoint => AskAsync(client, endpoint, cancellation)))
             .ConfigureAwait(false);
+        Array.ForEach(given, row => _cluster.Require(row.Address, row.Cluster));
         var rows = await WithMembersAsync(client, given, cancellation).ConfigureAwait(false);
         if (json)
         {
@@ -68,20 +73,29 @@ internal sealed class StatusTable(
         return [.. rows, .. others];
     }
 
-    private static async Task<Row> OfMemberAsync(
-        EtcdClient client, Member member, Row[] given, CancellationToken cancellation)
+    /// <summary>An address such as localhost can lead to another member, or even to another cluster.</summary>
+    private async Task<Row> OfMemberAsync(EtcdClient client, Member member, Row[] given, CancellationToken cancellation)
     {
-        var row = Array.Find(given, asked => asked.Status?.Header?.MemberId == member.ID);
+        var own = given.Where(asked => asked.Member == member.ID).MaxBy(static asked => asked.Status is not null);
+        Row? silent = null;
         foreach (var url in member.ClientURLs)
         {
-            if (row?.Status is not null || !Uri.TryCreate(url, UriKind.Absolute, out var endpoint))
+            if (own?.Status is not null || !Uri.TryCreate(url, UriKind.Absolute, out var endpoint))
             {
                 continue;
             }
-            row = Array.Find(given, asked => asked.Endpoint == endpoint)
+            var row = Array.Find(given, asked => asked.Endpoint == endpoint)
                 ?? await AskAsync(client, endpoint, cancellation).ConfigureAwait(false);
+            if (row.Member is null)
+            {
+                silent = row;
+            }
+            else if (row.Member == member.ID && !_cluster.Excludes(row.Cluster))
+            {
+                own = row;
+            }
         }
-        return (row ?? WithoutAddress(member, given)) with { Name = member.Name };
+        return (own ?? silent ?? WithoutAddress(member, given)) with { Name = member.Name };
     }
 
     /// <summary>An embedded member needs no client address. The members that have answered tell if it runs.</summary>
@@ -91,7 +105,12 @@ internal sealed class StatusTable(
         if (Array.Find(given, row => row.State?.Connected?.Contains(id) == true)?.Status is { } witness)
         {
             var role = member.IsLearner ? "learner" : witness.Leader == member.ID ? "leader" : "follower";
-            return new Row(null, null, null) { Heard = (id, role) };
+            return new Row(null, null, null) { Heard = (id, role), HasForeignAddress = member.ClientURLs.Count > 0 };
+        }
+        if (member.ClientURLs.Count > 0)
+        {
+            return new Row(null, null, $"{member.Name}: the member is not connected to the given endpoints, and "
+                + $"another server answers at its client address {string.Join(", ", member.ClientURLs)}");
         }
         return new Row(null, null, given.Any(static row => row.State?.Connected is not null)
             ? $"{member.Name}: the member has no client address, and is not connected to the given endpoints. "
@@ -105,6 +124,7 @@ internal sealed class StatusTable(
         {
             // The status needs the apply thread. The page still answers when a disk blocks that thread.
             var state = client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation);
+            var identity = EndpointIdentity.ReadAsync(client, endpoint, cancellation);
             try
             {
                 var status = await client.StatusAsync(endpoint, cancellation).ConfigureAwait(false);
@@ -112,6 +132,7 @@ internal sealed class StatusTable(
                 {
                     Version = await client.ProductVersionAsync(endpoint, cancellation).ConfigureAwait(false) ?? "",
                     State = await state.ConfigureAwait(false),
+                    Identity = await identity.ConfigureAwait(false),
                 };
             }
             catch (EtcdException exception)
@@ -120,6 +141,7 @@ internal sealed class StatusTable(
                 return new Row(endpoint, null, FailureText.Of(exception))
                 {
                     State = exception.Status == Grpc.Core.StatusCode.DeadlineExceeded ? page : null,
+                    Identity = await identity.ConfigureAwait(false),
                 };
             }
         }
@@ -169,7 +191,10 @@ internal sealed class StatusTable(
         }
         foreach (var row in rows.Where(static row => row.Heard is not null))
         {
-            yield return $"{row.Name} has no client address, so only its connection to other members is known.";
+            yield return row.HasForeignAddress
+                ? $"Another server answers at the client address of {row.Name}, so only its connection to other "
+                    + "members is known. Correct its --advertise-client-urls."
+                : $"{row.Name} has no client address, so only its connection to other members is known.";
         }
         if (rows.Where(static row => row.State is { CanFoundAgain: true }).ToList() is [_, ..] founders)
         {
@@ -311,6 +336,16 @@ internal sealed class StatusTable(
 
         /// <summary>What another member knows of a running member that cannot be asked.</summary>
         public (string Id, string Role)? Heard { get; init; }
+
+        public bool HasForeignAddress { get; init; }
+
+        public EndpointIdentity? Identity { get; init; }
+
+        /// <summary>The member that has answered, or null.</summary>
+        public ulong? Member => Status?.Header?.MemberId ?? (Identity is { Member: not 0 } ? Identity.Member : null);
+
+        public ClusterMark? Cluster =>
+            Identity?.Cluster ?? (Status?.Header is { ClusterId: not 0 and var id } ? new ClusterMark(id, 0) : null);
 
         public string Address => Endpoint?.Authority ?? "?";
     }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Synod.Client.Etcd;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Http;
+using Synod.Server.Actions;
 
 namespace Synod.Server.Archives;
 
@@ -20,6 +21,8 @@ internal static class BackupDownload
         IReadOnlyList<Uri> endpoints, ClientCredentials credentials, Stream file, Action<BackupProgress> progress,
         CancellationToken cancellation)
     {
+        var check = new EndpointCheck(endpoints, AnswerTimeout, credentials);
+        await check.CompareAsync(cancellation).ConfigureAwait(false);
         List<string> refusals = [];
         foreach (var endpoint in endpoints)
         {
@@ -28,6 +31,7 @@ internal static class BackupDownload
             silence.CancelAfter(AnswerTimeout);
             try
             {
+                await check.AdmitAsync(endpoint, silence.Token).ConfigureAwait(false);
                 using var response = await client.GetAsync("/backup", silence.Token).ConfigureAwait(false);
                 if (response.IsSuccessStatusCode)
                 {

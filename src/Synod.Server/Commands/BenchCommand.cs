@@ -42,6 +42,8 @@ internal static class BenchCommand
             await Console.Error.WriteLineAsync("synod: " + problem).ConfigureAwait(false);
             return ExitCode.Usage;
         }
+        await new EndpointCheck(plan.Endpoints, TimeSpan.FromSeconds(5), ClientCredentials.None)
+            .CompareAsync(cancellation).ConfigureAwait(false);
         if (parsed.GetValue(options.Leader))
         {
             var leader = await FindLeaderAsync(plan.Endpoints, cancellation).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Synod.Client.Etcd;
+using Synod.Hosting.Cluster;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;
@@ -23,6 +24,7 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
     private readonly string[] _endpoints = UrlSecrets.MaskEndpoints(endpoints)
         .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
+    private readonly OneCluster _cluster = new();
     private readonly long _began = Stopwatch.GetTimestamp();
     private long _reported = Stopwatch.GetTimestamp();
     private long _transactions;
@@ -35,6 +37,7 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
     /// <exception cref="UserErrorException">No node answers, or there was no progress for several attempts.</exception>
     public void Run(Action<ZeoClient> copy, Action? prepare = null)
     {
+        _cluster.CompareAsync(_endpoints, static each => each, TryAskAsync).GetAwaiter().GetResult();
         var hasBegun = false;
         while (true)
         {
@@ -100,11 +103,11 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
         {
             try
             {
-                var address = EndpointText.Parse(endpoint, "zeo", PortDefault);
-                var tls = Credentials.RequiresTls || EndpointText.IsTls(endpoint, "zeo")
-                    ? Credentials.TlsOptions((address as DnsEndPoint)?.Host)
-                    : null;
-                return new ZeoClient(address, storage, IsReadOnly, tls);
+                if (_endpoints.Length > 1)
+                {
+                    _cluster.Require(endpoint, ClusterOf(endpoint));
+                }
+                return Connect(endpoint);
             }
             catch (TransferInterruptedException e)
             {
@@ -112,5 +115,35 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
             }
         }
         throw last ?? new TransferInterruptedException("--endpoints is empty");
+    }
+
+    private ZeoClient Connect(string endpoint)
+    {
+        var address = EndpointText.Parse(endpoint, "zeo", PortDefault);
+        var tls = Credentials.RequiresTls || EndpointText.IsTls(endpoint, "zeo")
+            ? Credentials.TlsOptions((address as DnsEndPoint)?.Host)
+            : null;
+        return new ZeoClient(address, storage, IsReadOnly, tls);
+    }
+
+    private ClusterMark? ClusterOf(string endpoint)
+    {
+        using var client = Connect(endpoint);
+        return client.AskForCluster();
+    }
+
+    /// <summary>Each question blocks a thread of its own.</summary>
+    private async Task<ClusterMark?> TryAskAsync(string endpoint)
+    {
+        try
+        {
+            return await Task.Factory.StartNew(
+                () => ClusterOf(endpoint), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TransferInterruptedException or ZeoErrorException)
+        {
+            return null; // The copy reports this if it needs the node.
+        }
     }
 }

@@ -5,6 +5,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using MessagePack;
+using Synod.Hosting.Cluster;
 using Synod.Objects.Client.Remote;
 
 namespace Synod.Server.ObjectFiles;
@@ -138,6 +139,21 @@ internal sealed class ZeoClient : IDisposable
             }
             push?.Invoke(header.Method, value);
         }
+    }
+
+    /// <summary>Asks for the cluster of the node. Returns null if the server tells none.</summary>
+    public ClusterMark? AskForCluster()
+    {
+        var info = new MessagePackReader(Ask("get_info", 0, NoArguments));
+        for (var left = info.ReadMapHeader(); left > 0; left--)
+        {
+            if (info.ReadString() == ClusterMark.FieldName)
+            {
+                return ClusterMark.Parse(info.ReadString());
+            }
+            info.Skip();
+        }
+        return null;
     }
 
     /// <summary>Shows the server that the client is alive, if nothing was sent for a while.</summary>

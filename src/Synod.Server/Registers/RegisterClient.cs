@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using StackExchange.Redis;
 using Synod.Client.Etcd;
+using Synod.Hosting.Cluster;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
@@ -41,31 +42,27 @@ internal sealed class RegisterClient : IAsyncDisposable
     {
         var tried = UrlSecrets.MaskEndpoints(endpoints)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var cluster = new OneCluster();
+        await cluster.CompareAsync(tried, static each => each, async each =>
+        {
+            await using var asked = await TryConnectAsync(each, timeout, timeout, credentials).ConfigureAwait(false);
+            return asked is null ? null : await asked.ClusterAsync().ConfigureAwait(false);
+        }).ConfigureAwait(false);
         foreach (var endpoint in tried)
         {
             var connectTimeout = endpoint == tried[^1] || timeout < ConnectTimeout ? timeout : ConnectTimeout;
-            var options = new ConfigurationOptions
+            if (await TryConnectAsync(endpoint, connectTimeout, timeout, credentials).ConfigureAwait(false)
+                is not { } client)
             {
-                AbortOnConnectFail = true,
-                AllowAdmin = true, // For INFO.
-                ConnectRetry = 1,
-                ConnectTimeout = (int)connectTimeout.TotalMilliseconds,
-                AsyncTimeout = (int)timeout.TotalMilliseconds,
-                EndPoints = { EndpointText.Parse(endpoint, "redis", PortDefault) },
-                Ssl = credentials.RequiresTls || EndpointText.IsTls(endpoint, "redis"),
-                SslClientAuthenticationOptions = credentials.TlsOptions,
-                User = credentials.User,
-                Password = credentials.Password,
-                TieBreaker = "", // The library would read a key that the user may not read.
-            };
-            try
-            {
-                return new RegisterClient(await ConnectionMultiplexer.ConnectAsync(options).ConfigureAwait(false));
+                continue;
             }
-            catch (RedisConnectionException)
+            var own = tried.Length > 1 ? await client.ClusterAsync().ConfigureAwait(false) : null;
+            if (cluster.Excludes(own))
             {
-                // The next endpoint may answer.
+                await client.DisposeAsync().ConfigureAwait(false);
+                cluster.Require(endpoint, own);
             }
+            return client;
         }
         throw new UserErrorException(
             $"no node answers at {string.Join(", ", tried)}. Name other addresses with --endpoints or "
@@ -98,6 +95,47 @@ internal sealed class RegisterClient : IAsyncDisposable
         await transaction.ExecuteAsync().ConfigureAwait(false);
         return await Task.WhenAll(answers).ConfigureAwait(false);
     });
+
+    private static async Task<RegisterClient?> TryConnectAsync(
+        string endpoint, TimeSpan connectTimeout, TimeSpan timeout, ClientCredentials credentials)
+    {
+        var options = new ConfigurationOptions
+        {
+            AbortOnConnectFail = true,
+            AllowAdmin = true, // For INFO.
+            ConnectRetry = 1,
+            ConnectTimeout = (int)connectTimeout.TotalMilliseconds,
+            AsyncTimeout = (int)timeout.TotalMilliseconds,
+            EndPoints = { EndpointText.Parse(endpoint, "redis", PortDefault) },
+            Ssl = credentials.RequiresTls || EndpointText.IsTls(endpoint, "redis"),
+            SslClientAuthenticationOptions = credentials.TlsOptions,
+            User = credentials.User,
+            Password = credentials.Password,
+            TieBreaker = "", // The library would read a key that the user may not read.
+        };
+        try
+        {
+            return new RegisterClient(await ConnectionMultiplexer.ConnectAsync(options).ConfigureAwait(false));
+        }
+        catch (RedisConnectionException)
+        {
+            return null; // The next endpoint may answer.
+        }
+    }
+
+    private async Task<ClusterMark?> ClusterAsync()
+    {
+        try
+        {
+            var info = (string)(await SendAsync("INFO", "server").ConfigureAwait(false))!;
+            var fields = info.Split("\r\n").Select(static line => line.Split(':'));
+            return ClusterMark.Parse(fields.FirstOrDefault(static each => each is [ClusterMark.FieldName, _])?[1]);
+        }
+        catch (UserErrorException)
+        {
+            return null; // The command reports its own failure if it needs this node.
+        }
+    }
 
     private static async Task<T> ExplainAsync<T>(string command, Func<Task<T>> send)
     {

@@ -22,6 +22,7 @@ internal sealed class RowClient(IReadOnlyList<Uri> endpoints, ClientCredentials 
     private readonly EtcdClient[] _clients =
         [.. endpoints.Select(endpoint => new EtcdClient([endpoint], timeout, credentials: credentials))];
 
+    private readonly EndpointCheck _check = new(endpoints, timeout, credentials);
     private EtcdClient? _chosen;
 
     /// <summary>The approximate size of the export that is being read.</summary>
@@ -84,12 +85,20 @@ internal sealed class RowClient(IReadOnlyList<Uri> endpoints, ClientCredentials 
 
     private async Task<HttpResponseMessage> SendAsync(string request, byte[]? edit, CancellationToken cancellation)
     {
+        if (_chosen is null)
+        {
+            await _check.CompareAsync(cancellation).ConfigureAwait(false);
+        }
         List<string> refusals = [];
         foreach (var client in _chosen is null ? _clients : [_chosen])
         {
             var address = client.Endpoints.Single().Authority;
             try
             {
+                if (_chosen is null)
+                {
+                    await _check.AdmitAsync(client.Endpoints.Single(), cancellation).ConfigureAwait(false);
+                }
                 var path = $"/rows/{request}";
                 var sending = edit is null
                     ? client.GetAsync(path, cancellation)

@@ -140,13 +140,14 @@ public sealed class ClientActionsTests : ClientCommandTest
     [Fact]
     public async Task A_put_whose_connection_breaks_ends_with_3_and_is_not_sent_again()
     {
+        const string Identity = """{"cluster":"1/1","member":"7"}""";
         await using var breaking = await TestServer.StartAsync(async context =>
         {
             await TestServer.ReadMessageAsync(context);
             context.Abort();
             return true;
-        });
-        await using var other = await TestServer.StartAsync();
+        }, Identity);
+        await using var other = await TestServer.StartAsync(page: Identity);
         Assert.Equal(3, await Actions(breaking.Endpoint, other.Endpoint).PutAsync("a", "b", default));
         Assert.StartsWith("synod: unknown whether it was done: ", Error, StringComparison.Ordinal);
         Assert.Equal(1, breaking.Requests);

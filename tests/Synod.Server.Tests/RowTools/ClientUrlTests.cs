@@ -29,13 +29,22 @@ public sealed class ClientUrlTests : RowsTest
     [Fact]
     public async Task Commands_pass_over_a_dead_instance_and_one_without_the_setting()
     {
-        await StartAsync<Billing>(static options => options.AllowDataAccess = false);
+        int[] ports = [TestPorts.Take(), TestPorts.Take()];
+        var starting = StartAsync<Billing>(options => Join(options, "closed"));
         var closed = Endpoint;
-        await StartAsync<Billing>();
+        await Task.WhenAll(starting, StartAsync<Billing>(options => Join(options, "open")));
         Endpoint = $"http://127.0.0.1:{TestPorts.Take()},{closed},{Endpoint}";
 
         Assert.Contains(Bills, await RowsAsync("tables"), StringComparison.Ordinal);
         await RunAsync(0, "backup", PathOf("backup"));
+
+        void Join(SynodNodeOptions options, string name)
+        {
+            options.Name = name;
+            options.AllowDataAccess = name == "open";
+            options.Members["closed"] = $"http://127.0.0.1:{ports[0]}";
+            options.Members["open"] = $"http://127.0.0.1:{ports[1]}";
+        }
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting;
+using Synod.Hosting.Cluster;
 using Synod.Registers;
 using Synod.Registers.Copies;
 
@@ -151,6 +152,7 @@ internal sealed class ServerInfo(
             $"redis_version:{RedisVersion}",
             $"redis_mode:standalone",
             $"synod_version:{ProductVersion.Text}",
+            $"{ClusterMark.FieldName}:{options.Cluster()}",
             $"run_id:{options.RunId}",
             $"process_id:{Environment.ProcessId}",
             $"uptime_in_seconds:{(long)time.GetElapsedTime(_started).TotalSeconds}",

@@ -1,6 +1,7 @@
 using MessagePack;
 using Synod.Api.Zeo.Databases;
 using Synod.Api.Zeo.Protocol;
+using Synod.Hosting.Cluster;
 using Synod.Objects;
 using Synod.Objects.Storage;
 
@@ -47,7 +48,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
     private void GetInfo(ZeoRequest request) => connection.ShortQuery(request, linearizable: false, database =>
         ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
         {
-            writer.WriteMapHeader(6);
+            writer.WriteMapHeader(7);
             writer.Write("length");
             writer.Write(database.Progress.Objects);
             writer.Write("size");
@@ -58,6 +59,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
             writer.Write(true);
             writer.Write("supports_record_iternext");
             writer.Write(true);
+            writer.Write(ClusterMark.FieldName);
+            writer.Write(connection.Cluster);
             writer.Write("interfaces");
             writer.WriteArrayHeader(Interfaces.Length);
             foreach (var name in Interfaces)

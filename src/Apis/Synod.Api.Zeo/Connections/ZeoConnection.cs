@@ -87,6 +87,9 @@ internal sealed class ZeoConnection
     /// <summary>The database of the client; null before it has registered.</summary>
     public ZeoDatabase? Database { get; private set; }
 
+    /// <summary>The mark of the cluster.</summary>
+    public string Cluster => _api.Cluster;
+
     /// <summary>The node of the database.</summary>
     public StateMachineNode Node { get; private set; } = null!;
 

@@ -24,6 +24,7 @@ internal sealed class EtcdClient : IDisposable
     private readonly TimeSpan _timeout;
     private readonly ClientCredentials _credentials;
     private volatile int _preferred;
+    private volatile EndpointChannel? _admitted;
 
     /// <summary>Creates a client. It connects with the first request.</summary>
     /// <param name="endpoints">The servers, in order of preference.</param>
@@ -46,6 +47,12 @@ internal sealed class EtcdClient : IDisposable
     /// Whether a server without a leader refuses requests and ends watches, so that they continue at another server.
     /// </summary>
     public bool RequiresLeader { get; init; }
+
+    /// <summary>
+    /// Runs before calls move to an endpoint, and before a watch uses a new stream. An <see cref="EtcdException"/>
+    /// counts as a failure of that endpoint, and any other exception ends the request.
+    /// </summary>
+    public Func<Uri, Task>? Admit { get; set; }
 
     /// <summary>The endpoints, in order of preference.</summary>
     public IEnumerable<Uri> Endpoints => _channels.Select(channel => channel.Endpoint);
@@ -186,6 +193,10 @@ internal sealed class EtcdClient : IDisposable
                         {
                             break;
                         }
+                        if (Admit is not null && responses.Current.Created)
+                        {
+                            await Admit(_channels[index].Endpoint).ConfigureAwait(false);
+                        }
                     }
                     catch (EtcdException exception)
                     {
@@ -280,6 +291,11 @@ internal sealed class EtcdClient : IDisposable
             var index = (first + i) % _channels.Length;
             try
             {
+                if (Admit is not null && _admitted != _channels[index])
+                {
+                    await Admit(_channels[index].Endpoint).ConfigureAwait(false);
+                    _admitted = _channels[index];
+                }
                 var answer = await call(_channels[index]).ConfigureAwait(false);
                 _preferred = index;
                 return answer;
