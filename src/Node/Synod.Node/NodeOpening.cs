@@ -11,7 +11,6 @@ using Synod.Node.Limits;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores;
-using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Keys;
 using Synod.Node.Stores.Logs;
 using Synod.Paxos;

@@ -4,8 +4,8 @@ using Synod.Node.Directories;
 using Synod.Node.Limits;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
-using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Keys;
+using Synod.Node.Stores.Logs;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores;

@@ -218,7 +218,11 @@ internal sealed class GroupHost : IAsyncDisposable
 
     private void Begin(NodeDirectory directory, NodeOptions options, IStateMachine empty)
     {
-        var first = _context.FirstSlots.Open(_group, directory, options.Members, _context.Keys);
+        if (_group.SkipNumbers is null)
+        {
+            return;
+        }
+        var first = _context.FirstSlots.Open(_group.Number, directory, options.Members, _context.Keys);
         AwaitsFirstSlot = first is null;
         if (first is { Number: > 0 } slot && empty is not UnavailableState)
         {

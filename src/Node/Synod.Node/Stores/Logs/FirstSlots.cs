@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Synod.Engine;
 using Synod.Engine.Membership;
-using Synod.Hosting;
 using Synod.Node.Backup;
 using Synod.Node.Cluster;
 using Synod.Node.Directories;
@@ -11,7 +10,7 @@ using Synod.Node.Stores.Keys;
 using Synod.Paxos;
 using Synod.Storage.Snapshots;
 
-namespace Synod.Node.Stores.Groups;
+namespace Synod.Node.Stores.Logs;
 
 /// <summary>
 /// Finds the slot at which a new group begins. After a restore or a recovery, its numbers must exceed those that the
@@ -28,15 +27,15 @@ internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
     /// <summary>The number of the group follows. In an answer, the slot follows if it is known.</summary>
     private static ReadOnlySpan<byte> Question => "first slot?"u8;
 
-    /// <summary>Decides how a group opens.</summary>
+    /// <summary>Decides how a group opens that gives out growing numbers.</summary>
     /// <returns>
     /// The slot for a first snapshot, or zero if it needs none. Null if the group must wait for
     /// <see cref="AgreeAsync"/>, without links. Otherwise it would be founded with an empty log.
     /// </returns>
-    public Slot? Open(GroupOptions group, NodeDirectory directory, IReadOnlyList<InitialMember> voters, KeysStore keys)
+    public Slot? Open(uint group, NodeDirectory directory, IReadOnlyList<InitialMember> voters, KeysStore keys)
     {
-        _directories[group.Number] = directory;
-        if (group.SkipNumbers is null || IsFounded(directory) || keys.CompactedRevision < Epoch.SkippedWithoutClock)
+        _directories[group] = directory;
+        if (IsFounded(directory) || keys.CompactedRevision < Epoch.SkippedWithoutClock)
         {
             return Slot.Zero;
         }
@@ -44,7 +43,7 @@ internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
         {
             if (SnapshotName.TryParse(name, out var written))
             {
-                _chosen[group.Number] = written;
+                _chosen[group] = written;
                 return Slot.Zero;
             }
         }
@@ -56,7 +55,7 @@ internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
         {
             return OwnChoice(keys);
         }
-        return _chosen.TryGetValue(group.Number, out var slot) ? slot : null;
+        return _chosen.TryGetValue(group, out var slot) ? slot : null;
     }
 
     /// <summary>Asks the other voters until the next <see cref="Open"/> has a slot.</summary>
