@@ -55,6 +55,7 @@ public sealed class ForeignAnswerTests : ClientCommandTest
             {
                 return !hasFailed && await TestServer.Refusing(14, "starting")(context);
             }
+            await TestServer.ReadMessageAsync(context);
             await TestServer.SendAsync(context, new WatchResponse { Created = true });
             await TestServer.SendAsync(context, new WatchResponse { Canceled = true });
             return true;

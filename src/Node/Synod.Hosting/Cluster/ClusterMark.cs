@@ -9,7 +9,7 @@ namespace Synod.Hosting.Cluster;
 internal sealed record ClusterMark(ulong Id, ulong Origin)
 {
     /// <summary>The name of the field in the answers to Redis and ZEO clients.</summary>
-    public const string FieldName = "synod_cluster";
+    public const string FieldName = "cluster_identity";
 
     /// <summary>Empty while the node belongs to no cluster.</summary>
     public static string TextOf(MemberList? list) =>
