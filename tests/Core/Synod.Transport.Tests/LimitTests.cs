@@ -38,6 +38,7 @@ public sealed class LimitTests
     }
 
     [Fact]
+    [Trait("System", "Linux")]
     public async Task A_peer_that_sends_without_a_pause_does_not_keep_the_thread_for_socket_events()
     {
         const int ReadsMax = 100; // Far more than the limit, because a late packet starts its count again.

@@ -10,6 +10,7 @@ namespace Synod.Transport.Tests;
 public sealed class SocketSetupTests
 {
     [Fact]
+    [Trait("System", "Linux")]
     public void The_runtime_still_has_the_setting_for_inline_completions()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
