@@ -123,7 +123,10 @@ internal sealed class MemberActions(
             throw Refusal("the new member needs another name and address. To replace only the disk of a member, start "
                 + "it with an empty data directory");
         }
-        await AddAsync(name, peerUrl, staysLearner: false, waits: true).ConfigureAwait(false);
+        await AddAsync(name, peerUrl, staysLearner: false, waits: false).ConfigureAwait(false);
+        // The old member can be what keeps the new one from full strength. The removal waits for what it needs.
+        await AwaitVoteAsync(name).ConfigureAwait(false);
+        output.WriteLine($"{name} votes.");
         await RemoveAsync(old).ConfigureAwait(false);
     }
 
@@ -150,8 +153,9 @@ internal sealed class MemberActions(
             .Select(static url => Uri.TryCreate(url, UriKind.Absolute, out var endpoint) ? endpoint : null);
         foreach (var endpoint in client.Endpoints.Union(urls.OfType<Uri>()))
         {
-            if (await client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation).ConfigureAwait(false)
-                is { Phase: "ready" or "joining" } state
+            var state = await client.ReadPageAsync(endpoint, client.StatePath, MemberState.Read, cancellation)
+                .ConfigureAwait(false);
+            if (state is { Phase: "ready" or "joining" }
                 && !await check.IsForeignAsync(endpoint, cancellation).ConfigureAwait(false))
             {
                 return state;

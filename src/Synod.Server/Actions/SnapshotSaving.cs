@@ -52,7 +52,8 @@ internal static class SnapshotSaving
                     + $"its state with a quorum ({doubt}). If the cluster is lost, save a snapshot of each remaining "
                     + "member, and restore the one with the highest revision.").ConfigureAwait(false);
             }
-            if (await client.ReadPageAsync(endpoints[0], "/state", OtherStores, cancellation).ConfigureAwait(false)
+            if (await client.ReadPageAsync(endpoints[0], "/state?quick", OtherStores, cancellation)
+                .ConfigureAwait(false)
                 is { Length: > 0 } others)
             {
                 await error.WriteLineAsync(

@@ -123,7 +123,7 @@ internal sealed class StatusTable(
         try
         {
             // The status needs the apply thread. The page still answers when a disk blocks that thread.
-            var state = client.ReadPageAsync(endpoint, "/state", MemberState.Read, cancellation);
+            var state = client.ReadPageAsync(endpoint, client.StatePath, MemberState.Read, cancellation);
             var identity = EndpointIdentity.ReadAsync(client, endpoint, cancellation);
             try
             {

@@ -53,6 +53,7 @@ internal sealed class ReportedNode(ServiceManager manager) : IAsyncDisposable
         manager, () => _node?.OwnState.Phase == NodePhase.Ready, () => _node?.TimeSinceProgress ?? TimeSpan.Zero,
         TimeProvider.System)
     {
-        Detail = () => (_node is { HasLeader: true } node ? node.State.ToString() : _search)?.ReplaceLineEndings(" "),
+        Detail = () =>
+            (_node is { HasLeader: true } node ? node.OwnState.ToString() : _search)?.ReplaceLineEndings(" "),
     }.RunAsync(_ends.Token);
 }

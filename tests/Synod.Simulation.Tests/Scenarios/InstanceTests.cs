@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Node.Discovery;
 using Synod.Node.Logging;
@@ -87,6 +88,27 @@ public sealed class InstanceTests
             world.Network.HealAll();
             tools.Start(member);
             await HasFullStrengthAsync(tools);
+        });
+
+    [Fact]
+    public void A_voter_does_not_wait_for_a_successor_that_fails_its_proof() =>
+        Run(1, [], discovers: true, script: static async (world, tools) =>
+        {
+            var learner = tools.FreeMachine;
+            learner.Settings = new CommandLine("learner", []) { Discovery = tools.Members[0].Settings.Discovery };
+            tools.Members.Add(learner);
+            learner.Start();
+            await tools.ReadyAsync(learner);
+            foreach (var voter in tools.Members[..3])
+            {
+                world.Network[voter.Index, learner.Index].LostLane = PeerLane.Bulk;
+            }
+            var stopping = tools.Members[0].Process!;
+
+            await tools.Members[0].TerminateAsync();
+
+            Assert.Equal(0, stopping.CountOf(nameof(DiscoveryLog.VoteNotTransferred)));
+            Assert.False(tools.List!.Members.Single(static member => member.Name == "learner").IsVoter);
         });
 
     [Fact]

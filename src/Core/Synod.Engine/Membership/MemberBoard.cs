@@ -206,6 +206,9 @@ public sealed class MemberBoard
         first._groups = [.. first._groups.Where(other => other.Group != group), this];
     }
 
+    /// <summary>There is a new verdict, for which a change of members may wait.</summary>
+    internal void ProofsArrived() => _wakeCore();
+
     /// <summary>In group 0: forgets a removed group, because changes of members would wait for it.</summary>
     internal void Forget(uint group) => _groups = [.. _groups.Where(other => other.Group != group)];
 

@@ -30,6 +30,7 @@ internal sealed class MembershipExchange
     private readonly StoreExchange? _stores;
     private readonly PresenceTracker? _presence;
     private readonly Slot _durableAtStart;
+    private MemberVerdict? _verdict;
     private Instant _decideAt;
     private Instant _viewExpiresAt;
 
@@ -46,7 +47,7 @@ internal sealed class MembershipExchange
         {
             (_presence, _board.HasSettled) = (new PresenceTracker(node.Options, autopilot, _board, node.Peers), false);
         }
-        _gate = new ChangeGate(_board, node.Options.Replica.HeartbeatInterval);
+        _gate = new ChangeGate(_board);
         _changes = new OperatorChanges(node, _gate, (now, list) => Propose(now, list, host.WayToLeader));
         Reconfigured();
     }
@@ -165,8 +166,10 @@ internal sealed class MembershipExchange
             _presence?.Turn(now);
             QuorumRecovery.Turn(now, _board.List!, _node.Options.Self, _host, _durableAtStart);
         }
-        if (now >= _decideAt)
+        var verdict = _board.Proofs?.Last;
+        if (now >= _decideAt || !ReferenceEquals(verdict, _verdict))
         {
+            _verdict = verdict;
             _decideAt = now + _node.Options.Replica.HeartbeatInterval / 2;
             Decide(now);
         }
@@ -214,6 +217,10 @@ internal sealed class MembershipExchange
     /// <summary>Only a promotion needs a proof. A voter that has lost its disk, or is stopped, goes anyway.</summary>
     private void TakeLeaderStep(Instant now, MembershipView view)
     {
+        if (view.Verdict is not null && LeaderSteps.Next(view.WithoutVerdict()) is { } wanted && view.AddsVoter(wanted))
+        {
+            _gate.AskFor(now, view.List, wanted); // A learner that has failed its proof gets another chance.
+        }
         if (LeaderSteps.Next(view) is not { } next)
         {
             return;
@@ -244,7 +251,7 @@ internal sealed class MembershipExchange
                 isChanging && (holders is null || stores.NeedsPreviousVoters(list, StoreName.Objects)),
             ChunkHolders = isChanging ? holders ?? [] : null,
             Content = _board.Content is { } content && content.Under == list.Number ? content : null,
-            Verdict = _gate.FreshAt(now),
+            Verdict = _gate.HeldAt(now),
             Target = _board.Followed?.List,
             Presence = _presence?.Presence,
         };
@@ -257,7 +264,7 @@ internal sealed class MembershipExchange
             var packet = new MemberListPacket(MemberListMessage.Proposal, next);
             _node.Peers.TrySend(via, PeerLane.Control, packet.ToBytes());
         }
-        else if (Current is { } list && _host.CanTakeInput && ViewOf(now, list).Allows(next))
+        else if (Current is { } list && _host.CanTakeInput && ViewOf(now, list).WithoutVerdict().Allows(next))
         {
             _host.ProposeConfiguration(now, next.ToConfiguration());
         }

@@ -39,8 +39,11 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>In group 0: what the autopilot knows; null if the members change only on request.</summary>
     public PresenceView? Presence { get; init; }
 
-    /// <summary>In group 0: see <see cref="ChangeGate.FreshAt"/>.</summary>
+    /// <summary>In group 0: see <see cref="ChangeGate.HeldAt"/>.</summary>
     public MemberVerdict? Verdict { get; init; }
+
+    /// <summary>For a change that gets fresh proofs of its own, so that no earlier failure refuses it.</summary>
+    public MembershipView WithoutVerdict() => this with { Verdict = null };
 
     /// <summary>
     /// Whether a learner runs all stores, could vote in all logs that have a leader, and has not just failed its proof.

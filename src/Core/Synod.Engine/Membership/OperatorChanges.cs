@@ -92,6 +92,12 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
         && view.List.Find(member) is { Role: not MemberRole.Leaving }
         && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true);
 
+    /// <summary>A group drops a removed voter only when it has more voters than group 0.</summary>
+    private static bool WouldKeep(MemberBoard group, MemberList list, MemberList next) =>
+        group.RecentView?.List.Voters.Voters.Count <= next.Voters.Voters.Count
+        && list.Voters.Voters.Any(voter => !next.Voters.IsVoter(voter)
+            && group.RecentView?.List.Voters.IsVoter(voter) == true && MayNeed(group, voter));
+
     private void AwaitNewVoters(Instant now, ChosenRemoval removal, MembershipView? view)
     {
         removal.IsStored |= view is not null;
@@ -107,11 +113,15 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
 
     private MemberList? Judge(Instant now, MembershipView view)
     {
-        var (next, refusal) = MemberChangeRules.Judge(view, _request!.Change);
+        var (next, refusal) = MemberChangeRules.Judge(view.WithoutVerdict(), _request!.Change);
         if (next is not null && gate.RefusalOf(now, view.List, next) is { } unproved)
         {
             gate.AskFor(now, view.List, next);
             refusal = unproved;
+        }
+        else if (next is not null && node.Members.Groups.Any(group => WouldKeep(group, view.List, next)))
+        {
+            refusal = MemberRefusal.ChangeInProgress;
         }
         else if (next is not null)
         {

@@ -7,16 +7,13 @@ namespace Synod.Engine.Proofs;
 /// Holds a change of voters back until a fresh <see cref="MemberVerdict"/> allows it. Only group 0 of a whole node has
 /// proofs. The other groups follow its list.
 /// </summary>
-internal sealed class ChangeGate(MemberBoard board, TimeSpan heartbeatInterval)
+internal sealed class ChangeGate(MemberBoard board)
 {
-    /// <summary>A verdict must last until the next decision of the core, which has a turn at every heartbeat.</summary>
-    private readonly TimeSpan _freshFor = heartbeatInterval + TimeSpan.FromMilliseconds(150);
+    /// <summary>A refused change asks again after this time.</summary>
+    private static readonly TimeSpan FreshFor = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The last verdict, if a change may still rest on it.</summary>
-    public MemberVerdict? FreshAt(Instant now) =>
-        board.Proofs?.Last is { } verdict && verdict.HoldsAt(now) && now - verdict.DecidedAt < _freshFor
-            ? verdict
-            : null;
+    /// <summary>The last verdict, if it still holds. That is enough to pass over a learner.</summary>
+    public MemberVerdict? HeldAt(Instant now) => board.Proofs?.Last is { } last && last.HoldsAt(now) ? last : null;
 
     /// <summary>Returns why the list must not be proposed yet, or null.</summary>
     public MemberRefusal? RefusalOf(Instant now, MemberList list, MemberList next)
@@ -39,12 +36,12 @@ internal sealed class ChangeGate(MemberBoard board, TimeSpan heartbeatInterval)
             : null;
     }
 
-    /// <summary>Asks for the proofs of a refused change, unless they are fresh.</summary>
+    /// <summary>Asks for the proofs of a change, unless they are fresh.</summary>
     public void AskFor(Instant now, MemberList list, MemberList next)
     {
         if (VerdictOn(now, list, next) is null)
         {
-            board.Proofs!.Ask(VoterOnlyIn(next, list));
+            board.Proofs?.Ask(VoterOnlyIn(next, list));
         }
     }
 
@@ -52,7 +49,8 @@ internal sealed class ChangeGate(MemberBoard board, TimeSpan heartbeatInterval)
         one.Voters.Voters.FirstOrDefault(voter => !other.Voters.IsVoter(voter));
 
     private MemberVerdict? VerdictOn(Instant now, MemberList list, MemberList next) =>
-        FreshAt(now) is { } verdict && list.Voters.Voters.Concat(next.Voters.Voters).All(verdict.Members.Contains)
+        HeldAt(now) is { } verdict && now - verdict.DecidedAt < FreshFor
+            && list.Voters.Voters.Concat(next.Voters.Voters).All(verdict.Members.Contains)
             ? verdict
             : null;
 }

@@ -8,7 +8,7 @@ namespace Synod.Engine.Proofs;
 /// </summary>
 /// <param name="Members">The members that it covers: the voters, and those that may soon vote.</param>
 /// <param name="Stores">The keys, and all other stores that can have data.</param>
-/// <param name="Proofs">One for each member that is not down. It is empty if that member has not answered.</param>
+/// <param name="Proofs">One for each member that this node hears. It is empty if that member has not answered.</param>
 internal sealed record MemberVerdict(
     IReadOnlyList<NodeId> Members, IReadOnlyList<StoreName> Stores, IReadOnlyList<Proof> Proofs)
 {
@@ -21,9 +21,12 @@ internal sealed record MemberVerdict(
     /// <summary>When all had answered, or their time was over.</summary>
     public Instant DecidedAt { get; init; }
 
+    /// <summary>The voters that this node does not hear, although a peer does. They are not down.</summary>
+    public IReadOnlyList<NodeId> HeardByOthers { get; init; } = [];
+
     public bool HoldsAt(Instant now) => now - AskedAt < HoldsFor;
 
-    /// <summary>Returns null for a member that is down.</summary>
+    /// <summary>Returns null for a member that this node does not hear.</summary>
     public Proof? Of(NodeId member) => Proofs.FirstOrDefault(proof => proof.Member == member);
 
     /// <summary>Those of the members that can take the writes of all stores, also from each other.</summary>
@@ -65,28 +68,35 @@ internal sealed record MemberVerdict(
 
     /// <summary>
     /// Whether a further vote must wait for copies that are being filled. Otherwise all complete copies of a store
-    /// could lie on a minority of the voters. A full disk is not waited for, because it may never complete its copy.
+    /// could lie on a minority of the voters. A copy that takes no writes may never be complete, so none waits for it.
     /// </summary>
     public bool AwaitsCopies(IReadOnlyList<NodeId> voters) => Stores.Any(store =>
     {
         var copies = voters.Select(voter => CopyOf(voter, store)).OfType<CopyProof>().ToList();
         var complete = copies.Count(static copy => copy.IsComplete);
         return complete > 0 && complete <= voters.Count / 2
-            && copies.Exists(static copy => copy is { Condition: StoreCondition.Incomplete, IsDiskFull: false });
+            && copies.Exists(static copy => copy is { Condition: StoreCondition.Incomplete, TakesWrites: true });
     });
 
     /// <summary>
     /// Whether the remaining voters have and serve every store that a member takes with it. A member that is down takes
     /// none, so it can always be replaced.
     /// </summary>
-    public bool CanRemove(NodeId member, IReadOnlyList<NodeId> remaining) =>
-        Of(member) is null || Stores.All(store => CopyOf(member, store) is { Runs: false }
-            || HasMajority(remaining, store, static copy => copy is { Works: true, IsComplete: true }));
+    public bool CanRemove(NodeId member, IReadOnlyList<NodeId> remaining)
+    {
+        var isDown = Of(member) is null && !HeardByOthers.Contains(member);
+        return isDown || Stores.All(store => CopyOf(member, store) switch
+        {
+            { Runs: false } => true,
+            // Otherwise members with full disks could not be replaced by larger ones.
+            { IsDiskFull: true } => HasMajority(remaining, store, static copy => copy.IsComplete && copy.Works),
+            _ => HasMajority(remaining, store, static copy => copy.IsComplete && copy.TakesWrites),
+        });
+    }
 
     private CopyProof? CopyOf(NodeId member, StoreName store) => Of(member)?.Of(store);
 
-    private bool TakesWrites(NodeId member, StoreName store) =>
-        CopyOf(member, store) is { Works: true, IsDiskFull: false };
+    private bool TakesWrites(NodeId member, StoreName store) => CopyOf(member, store) is { TakesWrites: true };
 
     private bool HasMajority(IReadOnlyList<NodeId> voters, StoreName store, Func<CopyProof, bool> counts) =>
         Linked(voters.Where(voter => CopyOf(voter, store) is { } copy && counts(copy))).Count > voters.Count / 2;

@@ -48,6 +48,8 @@ internal sealed record CopyProof(
     /// <summary>Whether a write gets through. The copy can still lack its vote, and older data.</summary>
     public bool Works => Runs && Missing is null;
 
+    public bool TakesWrites => Works && !IsDiskFull;
+
     public bool IsComplete => Condition == StoreCondition.Ready;
 }
 

@@ -18,7 +18,15 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
     /// <inheritdoc/>
     public override async Task ServeAsync(HttpContext http)
     {
-        var state = await health.ProveAsync().ConfigureAwait(false);
+        if (http.Request.Query.ContainsKey("quick"))
+        {
+            await health.RefreshAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            await health.ProveAsync().ConfigureAwait(false);
+        }
+        var state = health.State;
         var text = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(text))
         {

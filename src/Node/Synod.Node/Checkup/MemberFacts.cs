@@ -31,7 +31,7 @@ internal sealed record MemberFacts
 
     public IReadOnlyList<LimitUse> Limits { get; init; } = [];
 
-    /// <summary>The voters whose heartbeats do not arrive. The last release has no proofs, and uses these.</summary>
+    /// <summary>The voters whose heartbeats do not arrive.</summary>
     public IReadOnlyList<NodeId> Unheard { get; init; } = [];
 }
 

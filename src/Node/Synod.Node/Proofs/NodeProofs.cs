@@ -198,6 +198,7 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
         {
             _survey = null;
             _last = verdict;
+            context.Board.ProofsArrived();
             EndWait();
         }
     }

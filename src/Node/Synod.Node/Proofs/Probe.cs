@@ -22,8 +22,10 @@ internal sealed class Probe(Func<Task<bool>> attempt)
     /// <summary>An attempt can fail at once, for example during an election.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A step that has failed before delays an answer only for this time. Its attempt goes on.</summary>
+    /// <summary>A step that has just failed delays an answer only for this time. Its attempt goes on.</summary>
     private static readonly TimeSpan PatienceAfterFailure = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan FailureCountsFor = 2 * Proof.StepTimeMax;
 
     private Task<bool>? _attempt;
     private Instant? _attemptedAt;
@@ -46,6 +48,10 @@ internal sealed class Probe(Func<Task<bool>> attempt)
     {
         if (!IsOpen && !(IsProved && now - _attemptedAt < SharedFor))
         {
+            if (!IsProved && now - _openedAt >= FailureCountsFor)
+            {
+                _hasSucceeded = null;
+            }
             IsOpen = true;
             _openedAt = now;
         }

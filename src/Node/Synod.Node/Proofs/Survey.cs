@@ -41,7 +41,13 @@ internal sealed class Survey(StoreContext context, Instant begunAt)
             var proofs = running.ConvertAll(member => _links.IsOlder(member)
                 ? FromReports(member, stores, running)
                 : _answers.GetValueOrDefault(member) ?? new Proof(member, [], []));
-            return new MemberVerdict(members, stores, proofs) { AskedAt = begunAt, DecidedAt = now };
+            var voters = context.Board.List?.Voters.Voters ?? [];
+            return new MemberVerdict(members, stores, proofs)
+            {
+                AskedAt = begunAt,
+                DecidedAt = now,
+                HeardByOthers = [.. voters.Except(running).Where(voter => IsHeardByAny(running, voter))],
+            };
         }
         if (now >= _repeatAt || !running.SequenceEqual(_asked))
         {
@@ -51,6 +57,9 @@ internal sealed class Survey(StoreContext context, Instant begunAt)
         }
         return null;
     }
+
+    private bool IsHeardByAny(List<NodeId> peers, NodeId voter) =>
+        peers.Exists(peer => context.Links.Reports.FactsOf(peer) is { } facts && !facts.Unheard.Contains(voter));
 
     private bool HasAnswered(NodeId member, List<NodeId> running) => _answers.TryGetValue(member, out var proof)
         && running.TrueForAll(peer => peer == member || proof.From(peer) is not null);

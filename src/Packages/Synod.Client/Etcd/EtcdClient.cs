@@ -94,6 +94,9 @@ internal sealed class EtcdClient : IDisposable
     public Task<string?> ProductVersionAsync(Uri endpoint, CancellationToken cancellation) =>
         ReadPageAsync(endpoint, "/version", static page => page.GetProperty("synod").GetString(), cancellation);
 
+    /// <summary>The page of a node's state. Without <c>quick</c>, it can wait three seconds for proofs.</summary>
+    internal string StatePath => _timeout < TimeSpan.FromSeconds(4) ? "/state?quick" : "/state";
+
     /// <summary>
     /// Reads a JSON page at exactly this endpoint. The result is null if the page or a field is missing.
     /// </summary>

@@ -64,10 +64,11 @@ public sealed class MemberVerdictTests
     }
 
     [Fact]
-    public void A_third_vote_waits_for_the_second_copy_unless_its_disk_is_full()
+    public void A_third_vote_waits_for_the_second_copy_unless_that_takes_no_writes()
     {
         Assert.True(Of(Sound, Filling).AwaitsCopies(Ids(1, 2)));
         Assert.False(Of(Sound, Filling with { IsDiskFull = true }).AwaitsCopies(Ids(1, 2)));
+        Assert.False(Of(Sound, Filling with { Missing = ProofStep.Files }).AwaitsCopies(Ids(1, 2)));
         Assert.False(Of(Sound, Sound, Sound, Filling).AwaitsCopies(Ids(1, 2, 3, 4)));
     }
 
@@ -83,6 +84,19 @@ public sealed class MemberVerdictTests
     [Fact]
     public void A_member_that_is_down_can_always_be_removed() =>
         Assert.True(Of(Sound, null, Filling).CanRemove(new(2), Ids(1, 3)));
+
+    [Fact]
+    public void A_member_that_only_a_peer_hears_is_not_down() =>
+        Assert.False((Of(Sound, null, Hanging) with { HeardByOthers = Ids(2) }).CanRemove(new(2), Ids(1, 3)));
+
+    [Fact]
+    public void A_full_disk_can_take_over_only_from_another_full_one()
+    {
+        var full = Sound with { IsDiskFull = true };
+
+        Assert.False(Of(Sound, Sound, full).CanRemove(new(2), Ids(1, 3)));
+        Assert.True(Of(Sound, full, full).CanRemove(new(2), Ids(1, 3)));
+    }
 
     private static List<NodeId> Ids(params uint[] numbers) => [.. numbers.Select(static number => new NodeId(number))];
 

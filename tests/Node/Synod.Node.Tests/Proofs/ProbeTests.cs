@@ -66,6 +66,19 @@ public sealed class ProbeTests
         Assert.True(probe.DelaysAnswer(_now));
     }
 
+    [Fact]
+    public void An_old_failure_does_not_shorten_the_next_question()
+    {
+        var probe = new Probe(Attempt) { CanGetLost = true };
+        Ask(probe, 2010);
+        Assert.False(probe.IsOpen);
+        _now += TimeSpan.FromHours(1);
+
+        Ask(probe, 1000);
+
+        Assert.True(probe.DelaysAnswer(_now));
+    }
+
     private Task<bool> Attempt()
     {
         _attempts.Add(new TaskCompletionSource<bool>());
