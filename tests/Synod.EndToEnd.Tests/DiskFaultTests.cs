@@ -83,6 +83,32 @@ public sealed class DiskFaultTests(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    [Trait("Category", "Root")]
+    public async Task An_idle_follower_on_a_frozen_file_system_is_no_spare()
+    {
+        FreezingDisk? disk = null;
+        await using var cluster = await TestCluster.StartAsync(
+            output, [NodePlace.Here, NodePlace.Here, NodePlace.Here],
+            async made => disk = await FreezingDisk.MountAsync(made.Nodes[0], made.TemporaryDirectory));
+        var leader = cluster.Nodes[1];
+        await using (disk)
+        {
+            await cluster.MoveLeadAsync(leader);
+            await AwaitSparesAsync(1);
+
+            await disk!.FreezeAsync();
+            await AwaitSparesAsync(0);
+
+            await disk.ThawAsync();
+            await AwaitSparesAsync(1);
+        }
+
+        Task AwaitSparesAsync(int count) => TestCluster.WaitAsync(
+            $"{count} members can fail",
+            async () => await cluster.MetricAsync(leader, "synod_node_failures_tolerated") == count);
+    }
+
     /// <summary>
     /// Does it to the leader, then to a follower, under load; then nothing may be lost and all members be alike.
     /// </summary>
