@@ -18,6 +18,7 @@ internal sealed class SendWindow(PeerLane lane)
     private const int MeasurementsMin = 2;
 
     private static readonly TimeSpan MeasureEvery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RateHoldsFor = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RoundTripRise = TimeSpan.FromMilliseconds(5);
 
     /// <summary>An offset that the peer must confirm, and the last confirmation before it was sent.</summary>
@@ -62,7 +63,8 @@ internal sealed class SendWindow(PeerLane lane)
     public bool AddFrame(Instant now, Instant queuedAt, int bytes)
     {
         Sent += bytes;
-        var isMarked = Sent - _marked >= PieceBytes || (_marks.Count == 0 && now >= _measureAt);
+        var isMarked = Sent - _marked >= PieceBytes
+            || (_marks.Count == 0 && (now >= _measureAt || MayHaveSlowed(now)));
         if (isMarked)
         {
             AddPiece(now, queuedAt, 0);
@@ -118,6 +120,13 @@ internal sealed class SendWindow(PeerLane lane)
         _marks.Clear();
         (_bytes, _marked, _confirmed, _measurements, _measureAt) = (BytesMin, Sent, Sent, 0, default);
     }
+
+    /// <summary>
+    /// A window that has grown on a quick link has few marks. If that link slows down, unmarked frames would wait
+    /// unnoticed, and the stores would repeat them.
+    /// </summary>
+    private bool MayHaveSlowed(Instant now) =>
+        PieceBytes > BytesMin && Sent - _marked >= PieceBytesMin && now - ConfirmedAt >= RateHoldsFor;
 
     private void Resize(long delivered, TimeSpan trip, TimeSpan deliveredIn)
     {

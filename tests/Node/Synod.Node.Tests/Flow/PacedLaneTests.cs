@@ -24,6 +24,20 @@ public sealed class PacedLaneTests
     }
 
     [Fact]
+    public void The_first_long_frame_shows_that_a_quick_link_has_slowed_down()
+    {
+        var wire = new Wire(1000, 2);
+        wire.Near.Send(PeerLane.Data, FrameOf(1, 4 * Megabyte));
+        wire.Pass(3000);
+
+        wire.BytesPerSecond = 50_000;
+        wire.Near.Send(PeerLane.Data, FrameOf(2, 50_000));
+        wire.Pass(500);
+
+        Assert.InRange(wire.Near.DataDelay.Queued.TotalMilliseconds, 450, 500);
+    }
+
+    [Fact]
     public void Lost_repeated_and_overtaking_pieces_never_mix_two_frames()
     {
         var (wire, draws) = (new Wire(100, 10), new SplitMix64(2));

@@ -28,7 +28,7 @@ internal sealed class Wire
         Far.Frames.Clear();
     }
 
-    public int BytesPerSecond { get; }
+    public int BytesPerSecond { get; set; }
 
     public TimeSpan Delay { get; set; }
 
