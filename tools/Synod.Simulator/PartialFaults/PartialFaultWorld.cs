@@ -138,8 +138,8 @@ internal sealed class PartialFaultWorld
         var resizing = new Resizing(_cluster, fault);
         var others = _cluster.Running().FindAll(member => member != fault.Machine);
         var first = Combination.RemovesVictim ? fault.Machine : others[0];
-        await resizing.RemoveAsync(first, mayWait: !Combination.RemovesVictim);
-        await resizing.RemoveAsync(others[1], mayWait: !Combination.RemovesVictim);
+        await resizing.RemoveAsync(first);
+        await resizing.RemoveAsync(others[1]);
         HasDelayedChange = !fault.IsActive;
     }
 

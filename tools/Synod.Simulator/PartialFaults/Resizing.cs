@@ -32,18 +32,17 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
 
     /// <summary>
     /// Like <c>etcdctl member remove</c>. The machine is discarded right after the answer. If the answer is lost, it
-    /// runs until the list has dropped it.
+    /// runs until the list has dropped it. A faulty member that delays its own removal is stopped, and not repaired.
     /// </summary>
-    /// <param name="machine">The member.</param>
-    /// <param name="mayWait">False if the others are sound, so that the fault is no reason for a delay.</param>
-    public async Task RemoveAsync(NodeMachine machine, bool mayWait)
+    public async Task RemoveAsync(NodeMachine machine)
     {
         await CompleteAsync($"no member knows {machine}", () => Task.FromResult(EntryOf(machine) is not null));
         var removal = new RemoveMember(EntryOf(machine)!.PublicId);
         machine.Disk.IsSuspect = true;
         await CompleteAsync(
             $"{machine} is not removed",
-            async () => (Tools.List is not null && EntryOf(machine) is null) || await AskAsync(removal), mayWait);
+            async () => (Tools.List is not null && EntryOf(machine) is null) || await AskAsync(removal),
+            machine == fault.Machine ? machine.Stop : null);
         Tools.Members.Remove(machine);
         StatusJudge.TakeAway(machine, losesDisk: true);
     }
@@ -55,7 +54,7 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
         var asked = cluster.Running()[0];
         return await cluster.StatusAsync(asked) is { Phase: NodePhase.Ready or NodePhase.Joining }
             && asked.Reachable?.Life.Health.Weaknesses
-                .All(each => each.Member != name || each.Cause is "disk_full" or "chunks_missing") == true;
+                .All(each => each.Member != name || each.Cause is "disk_full" or "chunks_missing" or "slow") == true;
     }
 
     private async Task<bool> AskAsync(MemberChange change)
@@ -69,12 +68,12 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
         return await Task.WhenAny(answer, timeout) == answer && await answer;
     }
 
-    private async Task CompleteAsync(string otherwise, Func<Task<bool>> step, bool mayWait = true)
+    private async Task CompleteAsync(string otherwise, Func<Task<bool>> step, Action? remedy = null)
     {
         var completion = cluster.SucceedsAsync(RepairAfter + EndsWithin, step);
-        if (mayWait && await Task.WhenAny(completion, cluster.World.Routines.DelayAsync(RepairAfter)) != completion)
+        if (await Task.WhenAny(completion, cluster.World.Routines.DelayAsync(RepairAfter)) != completion)
         {
-            fault.End();
+            (remedy ?? fault.End)();
         }
         if (!await completion)
         {

@@ -30,8 +30,12 @@ internal sealed class StatusJudge(JudgedCluster cluster)
                 var taken = cluster.Running().Where(fault.Spares).Take(failures).ToList();
                 taken.ForEach(member => TakeAway(member, losesDisks));
                 TakenAway = taken.Count;
+                // The status promises nothing for the clients of a faulty member that the majority does not need.
+                var running = cluster.Running();
+                var others = running.FindAll(member => member != fault.Machine);
+                var entries = others.Count > cluster.Tools.Members.Count / 2 ? others : running;
                 await cluster.RequireWritesAsync(
-                    "spare", $"without {string.Join(" and ", taken)}, as {asked} has allowed", cluster.Running());
+                    "spare", $"without {string.Join(" and ", taken)}, as {asked} has allowed", entries);
                 return;
             }
         }
