@@ -194,8 +194,8 @@ internal sealed class MemberActions(
     private async Task AwaitCopiesAsync(string name)
     {
         var weaknesses = (await ReadStateAsync().ConfigureAwait(false))?.WeaknessesOf(name);
-        // A full disk and lost chunks need the operator, and not time.
-        while (weaknesses?.Exists(static each => each.Cause is not ("disk_full" or "chunks_missing")) == true)
+        // A full disk, lost chunks and a slow machine need the operator, and not time.
+        while (weaknesses?.Exists(static each => each.Cause is not ("disk_full" or "chunks_missing" or "slow")) == true)
         {
             await WaitAsync($"Waiting for {weaknesses[0].Text}").ConfigureAwait(false);
             weaknesses = (await ReadStateAsync().ConfigureAwait(false))?.WeaknessesOf(name) ?? weaknesses;
@@ -205,7 +205,7 @@ internal sealed class MemberActions(
         {
             output.WriteLine("Its copies may be incomplete. Stop no other member before synod status allows it.");
         }
-        weaknesses?.ForEach(each => output.WriteLine($"It is not a full copy yet: {each.Text}"));
+        weaknesses?.ForEach(each => output.WriteLine($"It does not count as a spare yet: {each.Text}"));
     }
 
     private Task WaitAsync(string progress)

@@ -29,31 +29,19 @@ internal sealed record MemberVerdict(
     /// <summary>Returns null for a member that this node does not hear.</summary>
     public Proof? Of(NodeId member) => Proofs.FirstOrDefault(proof => proof.Member == member);
 
-    /// <summary>Those of the members that can take the writes of all stores, also from each other.</summary>
+    /// <summary>Those of the members that can quickly take the writes of all stores, also from each other.</summary>
     public List<NodeId> Able(IEnumerable<NodeId> members) =>
-        Linked(members.Where(member => Stores.All(store => TakesWrites(member, store))));
+        Linked(members.Where(member => Stores.All(store => IsQuick(member, store))), CarriesQuickly);
 
-    /// <summary>Those of the members that can take the writes of one store, also from each other.</summary>
+    /// <summary>Those of the members that can quickly take the writes of one store, also from each other.</summary>
     public List<NodeId> Able(IEnumerable<NodeId> members, StoreName store) =>
-        Linked(members.Where(member => TakesWrites(member, store)));
+        Linked(members.Where(member => IsQuick(member, store)), CarriesQuickly);
 
     /// <summary>
     /// Leaves out members until all links between the others are proved, because any of them can be the next leader.
     /// The member with the most missing links goes first, and a receiver before its sender.
     /// </summary>
-    public List<NodeId> Linked(IEnumerable<NodeId> members)
-    {
-        var linked = members.Order().ToList();
-        while (linked.Exists(member => MissingTo(member) > 0))
-        {
-            linked.Remove(linked.MaxBy(member => (MissingTo(member) + MissingFrom(member), MissingTo(member))));
-        }
-        return linked;
-
-        int MissingTo(NodeId receiver) => linked.Count(sender => !Carries(sender, receiver));
-
-        int MissingFrom(NodeId sender) => linked.Count(receiver => !Carries(sender, receiver));
-    }
+    public List<NodeId> Linked(IEnumerable<NodeId> members) => Linked(members, Carries);
 
     public bool Carries(NodeId from, NodeId to) => from == to || Of(to)?.From(from) == LinkResult.Proved;
 
@@ -94,9 +82,27 @@ internal sealed record MemberVerdict(
         });
     }
 
+    private static List<NodeId> Linked(IEnumerable<NodeId> members, Func<NodeId, NodeId, bool> carries)
+    {
+        var linked = members.Order().ToList();
+        while (linked.Exists(member => MissingTo(member) > 0))
+        {
+            linked.Remove(linked.MaxBy(member => (MissingTo(member) + MissingFrom(member), MissingTo(member))));
+        }
+        return linked;
+
+        int MissingTo(NodeId receiver) => linked.Count(sender => !carries(sender, receiver));
+
+        int MissingFrom(NodeId sender) => linked.Count(receiver => !carries(sender, receiver));
+    }
+
+    private bool CarriesQuickly(NodeId from, NodeId to) =>
+        Carries(from, to) && Of(to)?.Links.Any(link => link.From == from && link.IsSlow) != true;
+
     private CopyProof? CopyOf(NodeId member, StoreName store) => Of(member)?.Of(store);
 
-    private bool TakesWrites(NodeId member, StoreName store) => CopyOf(member, store) is { TakesWrites: true };
+    private bool IsQuick(NodeId member, StoreName store) =>
+        CopyOf(member, store) is { TakesWrites: true, IsSlow: false };
 
     private bool HasMajority(IReadOnlyList<NodeId> voters, StoreName store, Func<CopyProof, bool> counts) =>
         Linked(voters.Where(voter => CopyOf(voter, store) is { } copy && counts(copy))).Count > voters.Count / 2;

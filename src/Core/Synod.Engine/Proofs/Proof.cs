@@ -43,6 +43,9 @@ internal enum LinkResult : byte
 internal sealed record CopyProof(
     uint Store, StoreCondition Condition, ProofStep? Missing = null, bool IsDiskFull = false)
 {
+    /// <summary>Whether a step has needed more than <see cref="Proof.QuickStepMax"/>.</summary>
+    public bool IsSlow { get; init; }
+
     public bool Runs => Condition is StoreCondition.Ready or StoreCondition.Incomplete or StoreCondition.Unavailable;
 
     /// <summary>Whether a write gets through. The copy can still lack its vote, and older data.</summary>
@@ -54,13 +57,23 @@ internal sealed record CopyProof(
 }
 
 /// <summary>What a member has shown for the link from one peer.</summary>
-internal sealed record LinkProof(NodeId From, LinkResult Result);
+internal sealed record LinkProof(NodeId From, LinkResult Result)
+{
+    /// <inheritdoc cref="CopyProof.IsSlow"/>
+    public bool IsSlow { get; init; }
+}
 
 /// <summary>The answer of one member. A store or link that it does not name has no proof.</summary>
 internal sealed record Proof(NodeId Member, IReadOnlyList<CopyProof> Copies, IReadOnlyList<LinkProof> Links)
 {
     /// <summary>The time for each step. They run side by side.</summary>
     public static readonly TimeSpan StepTimeMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// The time for each step of a spare member, beside round trips. An election and the writes after it need up to
+    /// twenty steps in a row, and must end within ten seconds.
+    /// </summary>
+    public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(500);
 
     public CopyProof? Of(StoreName store) => Copies.FirstOrDefault(copy => copy.Store == store.Number);
 

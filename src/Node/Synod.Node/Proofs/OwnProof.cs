@@ -77,23 +77,38 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
 
     private Proof ProofFor(OpenQuestion question)
     {
-        var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer)));
+        var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
+        {
+            IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))),
+        });
+        var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links);
 
         // A store or a peer can have started since the question.
         bool IsProved(Probe probe) => probe.IsProved && question.Probes.Contains(probe);
 
+        // A read needs two round trips, and so does a long message on a connection that was idle.
+        bool IsSlow(Probe probe, TimeSpan roundTrip) =>
+            IsProved(probe) && probe.Duration > Proof.QuickStepMax + (2 * roundTrip);
+
         CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store
             ? new CopyProof(status.Store.Number, status.Condition, ProofStep.Turn)
             : new CopyProof(
                 status.Store.Number, status.Condition, store.Probes.FirstOrDefault(each => !IsProved(each.Probe))?.Step,
-                store is IStoreShortage { IsDiskFull: true });
+                store is IStoreShortage { IsDiskFull: true })
+            {
+                IsSlow = store.Probes.Any(
+                    each => IsSlow(each.Probe, each.Step == ProofStep.CatchUp ? farthest : default)),
+            };
 
         LinkResult Of(NodeId peer) =>
             (_links.IsOlder(peer) ? context.Hears(peer) : Array.TrueForAll(LanesFrom(peer), IsProved))
                 ? LinkResult.Proved
                 : Explain(peer);
     }
+
+    /// <summary>A lane under load overestimates it, so the lower measurement counts.</summary>
+    private TimeSpan RoundTripTo(NodeId peer) => s_lanes.Min(lane => context.Links.Peers.DelayOf(peer, lane).RoundTrip);
 
     private LinkResult Explain(NodeId peer) =>
         !context.Hears(peer) ? LinkResult.Silent

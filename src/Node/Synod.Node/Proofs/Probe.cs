@@ -41,6 +41,9 @@ internal sealed class Probe(Func<Task<bool>> attempt)
     /// <summary>The last result.</summary>
     public bool IsProved => _hasSucceeded == true;
 
+    /// <summary>How long the last successful attempt has taken.</summary>
+    public TimeSpan Duration { get; private set; }
+
     public bool DelaysAnswer(Instant now) =>
         IsOpen && (_hasSucceeded != false || now - _openedAt < PatienceAfterFailure);
 
@@ -69,6 +72,7 @@ internal sealed class Probe(Func<Task<bool>> attempt)
             // An attempt from an earlier question has taken too long, so it proves nothing.
             if (ended.GetAwaiter().GetResult() && _attemptedAt >= _openedAt)
             {
+                Duration = now - _attemptedAt.Value;
                 Close(hasSucceeded: true);
                 return;
             }

@@ -114,12 +114,14 @@ internal abstract record ProofPacket(ulong Number)
             writer.U8((byte)copy.Condition);
             writer.U8((byte)(copy.Missing ?? 0));
             writer.Flag(copy.IsDiskFull);
+            writer.Flag(copy.IsSlow);
         }
         writer.U8(checked((byte)proof.Links.Count));
         foreach (var link in proof.Links)
         {
             writer.U32(link.From.Number);
             writer.U8((byte)link.Result);
+            writer.Flag(link.IsSlow);
         }
     }
 
@@ -128,13 +130,16 @@ internal abstract record ProofPacket(ulong Number)
         List<CopyProof> copies = [];
         for (var left = r.U8(); left > 0; left--)
         {
-            var copy = new CopyProof(r.U32(), (StoreCondition)r.U8(), (ProofStep)r.U8(), r.Flag());
+            var copy = new CopyProof(r.U32(), (StoreCondition)r.U8(), (ProofStep)r.U8(), r.Flag())
+            {
+                IsSlow = r.Flag(),
+            };
             copies.Add(copy.Missing == 0 ? copy with { Missing = null } : copy);
         }
         List<LinkProof> links = [];
         for (var left = r.U8(); left > 0; left--)
         {
-            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8()));
+            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8()) { IsSlow = r.Flag() });
         }
         return new Proof(member, copies, links);
     }

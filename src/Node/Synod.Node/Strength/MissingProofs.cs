@@ -28,7 +28,26 @@ internal static class MissingProofs
         return running.SelectMany(member =>
             verdict.Of(member.Id)!.Copies.Count == 0 ? [OfSilence(member, stores)]
             : compared.Contains(member) && OfLinks(verdict, list, member, voters, stores) is { } link ? [link]
-            : OfSteps(verdict, member, reported));
+            : OfSteps(verdict, member, reported).Concat(OfSlowness(verdict, list, member)));
+    }
+
+    /// <summary>A slow line also delays the steps of the stores, so it is named in their place.</summary>
+    private static IEnumerable<Weakness> OfSlowness(MemberVerdict verdict, MemberList list, MemberEntry member)
+    {
+        var proof = verdict.Of(member.Id)!;
+        var sender = list.Members.FirstOrDefault(
+            peer => peer.IsVoter && proof.Links.Any(link => link.From == peer.Id && link.IsSlow));
+        var stores = verdict.Stores
+            .Where(store => sender is not null || proof.Of(store) is { Works: true, IsSlow: true })
+            .Select(static store => store.Text).ToList();
+        var step = sender is null ? "a step of a write" : $"a message of 16 KiB from {sender}";
+        var part = sender is null ? "this member and its disk" : "that line";
+        if (stores.Count > 0)
+        {
+            yield return new Weakness(
+                stores, member.ToString(), "slow", $"{step} takes more than half a second",
+                $"Check the speed and the load of {part}, and stop no other member meanwhile.");
+        }
     }
 
     private static Weakness OfSilence(MemberEntry member, List<string> stores) => new(

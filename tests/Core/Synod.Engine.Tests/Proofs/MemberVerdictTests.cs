@@ -22,6 +22,16 @@ public sealed class MemberVerdictTests
     }
 
     [Fact]
+    public void A_slow_member_is_no_spare_but_holds_up_no_change()
+    {
+        var verdict = Of(Sound, Sound, Sound with { IsSlow = true });
+
+        Assert.Equal(Ids(1, 2), verdict.Able(verdict.Members));
+        Assert.True(verdict.CanJoin(new(3), Ids(1, 2)));
+        Assert.True(verdict.CanRemove(new(1), Ids(2, 3)));
+    }
+
+    [Fact]
     public void One_missing_link_costs_its_receiver() =>
         Assert.Equal(Ids(1, 2), Cut(Of(Sound, Sound, Sound), (2, 3)).Able(Ids(1, 2, 3)));
 

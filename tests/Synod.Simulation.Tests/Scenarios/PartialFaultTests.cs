@@ -1,0 +1,59 @@
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulator.PartialFaults;
+
+namespace Synod.Simulation.Tests;
+
+/// <summary>Partial faults in which a member once counted, although it could not do the work.</summary>
+[Trait("Category", "Slow")]
+public sealed class PartialFaultTests
+{
+    [Fact]
+    public void Objects_outlast_the_first_disk_after_two_members_were_added_over_a_slow_line() => Run(
+        new(Victim.Leader, Place.AllLinks, Manner.Crawls, Traffic.Idle, Stage.Growing)
+        {
+            Busy = StoreName.Objects,
+            KibPerSecond = 96,
+            IsHasty = true,
+        });
+
+    [Fact]
+    public void A_removal_waits_until_the_remaining_member_has_the_tree() => Run(
+        new(Victim.Follower, Place.AllLinks, Manner.Crawls, Traffic.Idle, Stage.Shrinking)
+        {
+            Busy = NodeWorld.Tree,
+            KibPerSecond = 48,
+            Returns = true,
+            TrimsLogs = true,
+        });
+
+    [Fact]
+    public void A_follower_that_is_many_bytes_behind_is_no_spare() =>
+        Run(new(Victim.Follower, Place.AllLinks, Manner.Crawls, Traffic.LongWrites, Stage.Steady) { IsHasty = true });
+
+    [Fact]
+    public void A_follower_that_loses_large_frames_is_no_spare() => Run(
+        new(Victim.Follower, Place.AllLinks, Manner.LosesLargeFrames, Traffic.LongWrites, Stage.Steady)
+        {
+            IsHasty = true,
+        });
+
+    [Fact]
+    public void A_follower_whose_disk_hangs_while_clients_only_read_is_no_spare() =>
+        Run(new(Victim.Follower, Place.Disk, Manner.Hangs, Traffic.Reads, Stage.Steady) { IsHasty = true });
+
+    /// <summary>In these seeds each step ends within two seconds, but the writes would need more than ten.</summary>
+    [Theory]
+    [InlineData(17)]
+    [InlineData(47)]
+    [InlineData(109)]
+    [InlineData(134)]
+    public void A_member_that_crawls_is_no_spare(ulong seed) => Run(null, seed);
+
+    private static void Run(Combination? combination, ulong seed = 1)
+    {
+        var faults = new PartialFaultWorld(seed, combination);
+        faults.Run();
+        Assert.True(faults.World.Violations.Count == 0, string.Join('\n', faults.World.Violations));
+    }
+}
