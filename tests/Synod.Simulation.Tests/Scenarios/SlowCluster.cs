@@ -25,10 +25,10 @@ internal sealed record SlowCluster(NodeWorld World, OperatorTools Tools, StoreNa
 
     public NodeMachine Follower => Members.Last(static member => !IsLeader(member));
 
-    public static void Run(string store, Func<SlowCluster, Task> script)
+    public static void Run(string store, Func<SlowCluster, Task> script, ulong seed = 1)
     {
         var name = store == "keys" ? StoreName.Keys : store == "objects" ? StoreName.Objects : StoreName.Registers;
-        var world = new NodeWorld(seed: 1, options: new NodeWorldOptions { MemoryBytes = 4L << 30 });
+        var world = new NodeWorld(seed, options: new NodeWorldOptions { MemoryBytes = 4L << 30 });
         var tools = new OperatorTools(world, new Chance(1));
         world.Stores.AddRange(name == StoreName.Keys ? [] : [name]);
         world.Run(async () =>
