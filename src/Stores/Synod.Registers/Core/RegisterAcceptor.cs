@@ -72,6 +72,9 @@ internal sealed class RegisterAcceptor(
     /// <summary>The current time; the owner sets it in each turn.</summary>
     public Instant Now { get; set; }
 
+    /// <summary>Raised counts then wait in memory, because deletions need the rest of the journal.</summary>
+    public bool IsDiskFull { get; set; }
+
     /// <summary>Learns of the intents and commit records that this acceptor holds.</summary>
     public TransactionExchange? Transactions { get; set; }
 

@@ -183,7 +183,7 @@ internal sealed class RegisterActor
         _scans.Turn(persistedUpTo);
         _reads.Turn(persistedUpTo);
         _rounds.Turn(persistedUpTo);
-        _ageRecording.Turn(persistedUpTo, isDiskFull: CatchUp.IsPaused);
+        _ageRecording.Turn(persistedUpTo);
         var next = _context.Memory.Next;
         foreach (var ages in _context.Acceptor.AgeCatchUps)
         {

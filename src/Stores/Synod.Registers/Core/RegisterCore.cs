@@ -96,6 +96,7 @@ internal sealed class RegisterCore(
                     break;
                 case JournalEventKind.NoSpace or JournalEventKind.SpaceAgain:
                     NoSpace = e.Text;
+                    acceptor.IsDiskFull = NoSpace is not null;
                     membership.Transactions.Reserve.SetDiskFull(NoSpace is not null);
                     break;
                 case JournalEventKind.Damaged:

@@ -36,6 +36,10 @@ internal static class AgeMessages
     {
         if (context.Expiries.Find(key) is { IsUnrecorded: true })
         {
+            if (context.Acceptor.IsDiskFull)
+            {
+                return null;
+            }
             context.Acceptor.RecordAge(key);
         }
         return context.Expiries.AgeOf(context.Now, key, KeyHash.Of(key));

@@ -14,22 +14,18 @@ internal sealed class AgeRecording(RegisterContext context)
     private ulong _lastRecord;
 
     /// <param name="persistedUpTo">The last durable record.</param>
-    /// <param name="isDiskFull">New counts then stay in memory.</param>
-    public void Turn(ulong persistedUpTo, bool isDiskFull)
+    public void Turn(ulong persistedUpTo)
     {
-        if (_lastRecord > persistedUpTo && !isDiskFull)
+        if (_lastRecord > persistedUpTo || context.Acceptor.IsDiskFull)
         {
             return;
         }
         var bytes = 0;
         while (bytes < BatchBytesMax && context.Expiries.TryTakeUnrecorded(out var key))
         {
-            if (!isDiskFull)
-            {
-                context.Acceptor.RecordAge(key);
-                bytes += key.Length + context.Acceptor.LengthOf(key);
-                _lastRecord = context.Acceptor.NewestRecord;
-            }
+            context.Acceptor.RecordAge(key);
+            bytes += key.Length + context.Acceptor.LengthOf(key);
+            _lastRecord = context.Acceptor.NewestRecord;
         }
     }
 }

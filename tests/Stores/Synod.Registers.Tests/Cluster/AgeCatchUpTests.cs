@@ -257,6 +257,30 @@ public sealed class AgeCatchUpTests
     }
 
     [Fact]
+    public void A_count_that_was_raised_on_a_full_disk_leaves_only_after_it_is_stored()
+    {
+        _cluster.Change(1, "key", "ttl 1000000 a");
+        _cluster.FillDisk(1);
+        while (_cluster[1].DiskTrouble?.Contains("segment", StringComparison.Ordinal) != true)
+        {
+            _cluster.Change(2, $"filler {_cluster.Now.Nanoseconds}", "big 10000");
+            _cluster.Pass(2);
+        }
+        _cluster.Suspend(1, 1000, isNoticed: true);
+        _cluster.Pass(100);
+        var hasAnswered = false;
+        _cluster.Network.Passes = (from, _, packet) =>
+        {
+            hasAnswered |= from == new NodeId(1) && HasAge(packet);
+            return true;
+        };
+        Restart(3);
+        Assert.False(hasAnswered);
+        _cluster.FreeDisk(1);
+        _cluster.Run(() => hasAnswered, stepsMax: 10_000);
+    }
+
+    [Fact]
     public void A_new_time_to_live_causes_no_question()
     {
         _cluster.Pass(10);

@@ -129,6 +129,8 @@ internal sealed class TestCluster
 
     public void FillDisk(int number) => _media[number - 1].CapacityBytes = 0;
 
+    public void FreeDisk(int number) => _media[number - 1].CapacityBytes = long.MaxValue;
+
     public void Restart(int number)
     {
         Start(number);
