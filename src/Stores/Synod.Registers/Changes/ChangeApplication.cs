@@ -218,16 +218,25 @@ internal sealed class ChangeApplication(
     /// </summary>
     private bool RenewTombstone(KeyProposer key, ulong round)
     {
-        var version = NextVersion(round);
         if (horizons.IsDead(key.Proposer.ValueBallot, key.Horizon))
         {
+            var version = NextVersion(round);
             Check.That(_content.TryRead(null)); // The changes in a dead value may never have happened.
+            _content.Version = version;
+            return true;
         }
-        else if (_content.Version != 0 || !watches.HasOlder(key.Hash, horizons.Rises))
+        return RenewForWatches(key, round);
+    }
+
+    private bool RenewForWatches(KeyProposer key, ulong round)
+    {
+        // A lock has fixed the version of its write. That write would lower a renewed version.
+        var isLocked = _content.Transactions.Intent is not null;
+        if (_content.Version != 0 || isLocked || !watches.HasOlder(key.Hash, horizons.Rises))
         {
             return false;
         }
-        _content.Version = version;
+        _content.Version = NextVersion(round);
         return true;
     }
 
@@ -333,6 +342,7 @@ internal sealed class ChangeApplication(
             Write(now, key, written, writtenVersion);
         }
         RemoveIfExpired(now, key, round); // Otherwise a series of locks could keep the content alive.
+        RenewForWatches(key, round); // The next change of this round can be that of a watching client.
         _content.Keep(new KeptChange(change.Id, KeptStatus.Done, change.Outcome), change.ForgetBelow);
         return true;
     }

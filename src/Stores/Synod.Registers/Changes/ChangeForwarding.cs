@@ -35,6 +35,10 @@ internal sealed class ChangeForwarding(
         {
             return false; // The other node would decline it.
         }
+        if (context.Watches.HasOlder(key.Hash, context.Horizons.Rises))
+        {
+            return false; // Only a round of this node shows the watch that its register can have been removed.
+        }
         var forgetBelow = ChangeApplication.OldestOwn(pending);
         var count = 0;
         while (count < pending.Length && count < ChangesMax && pending[count] is

@@ -220,6 +220,7 @@ public sealed class HorizonTests
     public void A_change_of_the_absent_voter_sees_that_its_watched_register_was_written()
     {
         var watched = WatchAndMissARemoval();
+        RejoinWithHighBallots();
         Assert.False(watched.IsUnchanged(ulong.Parse(_cluster.Change(3, "key", "version")!, null)));
     }
 
@@ -227,9 +228,30 @@ public sealed class HorizonTests
     public void A_read_of_several_registers_sees_that_too()
     {
         var (watched, versions) = (WatchAndMissARemoval(), new Versions("key", "other"));
+        RejoinWithHighBallots();
         _cluster[3].Submit(versions);
         _cluster.Run(() => versions.HasEnded);
         Assert.False(watched.IsUnchanged(versions.First));
+    }
+
+    [Fact]
+    public void A_watch_does_not_raise_a_version_above_that_of_a_running_transaction()
+    {
+        var watched = WatchAndMissARemoval();
+        var holder = new LockHolder();
+        _cluster[1].Submit(holder);
+        _cluster.Run(() => holder.NextVersion > 0);
+        _cluster.Network.Rejoin(Third);
+        var change = _cluster.Begin(3, "key", "version");
+        _cluster.Pass(30);
+        var read = new Watch();
+        _cluster[2].Submit(read);
+        _cluster.Run(() => read.State is not null);
+        Assert.InRange(read.State!.Value.Version, 0UL, holder.NextVersion - 1);
+
+        holder.MayEnd = true;
+        _cluster.Run(() => change.HasEnded);
+        Assert.False(watched.IsUnchanged(ulong.Parse(_cluster.Change(3, "key", "version")!, null)));
     }
 
     [Fact]
@@ -295,7 +317,6 @@ public sealed class HorizonTests
         _cluster.Network.Isolate(Third);
         _cluster.Change(1, "key", "set a");
         RemoveWithout3("key");
-        RejoinWithHighBallots();
         return watch.State!.Value;
     }
 
@@ -329,6 +350,25 @@ public sealed class HorizonTests
         public override void Done(in RegisterView state) => State = WatchedState.Of(state);
 
         public override void Fail(RegisterFailure failure) => Assert.Fail($"{failure}");
+    }
+
+    private sealed class LockHolder() : ComputeRequest(["key"u8.ToArray(), "other"u8.ToArray()])
+    {
+        public ulong NextVersion { get; private set; }
+
+        public bool MayEnd { get; set; }
+
+        public override IReadOnlyList<ChangeResult>? Compute(IReadOnlyList<RegisterView> states) => null;
+
+        public override void Done() => Assert.True(MayEnd);
+
+        public override void Fail(RegisterFailure failure) => Assert.Fail($"{failure}");
+
+        internal override bool IsComputing(IReadOnlyList<RegisterView> states)
+        {
+            NextVersion = states[0].NextVersion;
+            return !MayEnd;
+        }
     }
 
     private sealed class Versions(params string[] keys)
