@@ -88,6 +88,20 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
         return found;
     }
 
+    /// <summary>This listing reads only the keys that the node's own copy has marked.</summary>
+    private async Task JudgeOpenUploadAsync(BlobNode node)
+    {
+        var isListed = false;
+        await foreach (var (name, _) in node.Catalog.ListMultipartsAsync(BlobWorld.Bucket, key.Name, "", ""))
+        {
+            isListed |= name == key.Name;
+        }
+        if (!isListed)
+        {
+            world.Registers.Verdicts.Add("objects", $"the open upload of {key.Name} is not listed");
+        }
+    }
+
     private void Judge(string content)
     {
         if (content != _acknowledged && !_uncertain.Contains(content))
@@ -134,6 +148,7 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
             await upload.CommitAsync(record => record.With(new Multipart(draft, [.. parts.Values])));
             await ThinkAsync(node);
         }
+        await JudgeOpenUploadAsync(node);
         if (chance.OneIn(4))
         {
             await (chance.OneIn(2) ? Task.CompletedTask

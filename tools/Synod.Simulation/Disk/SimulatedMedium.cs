@@ -196,6 +196,8 @@ public sealed partial class SimulatedMedium(Func<ulong> draw)
     internal FileImage Cache(string name) =>
         _files.TryGetValue(name, out var image) ? image.Cache : throw new FileNotFoundException($"No file {name}");
 
+    internal bool HasUnsynced(string name) => _unsynced.Exists(range => range.Name == name);
+
     internal FileImage Durable(string name) => _files[name].Medium;
 
     internal void WriteCache(string name, long offset, ReadOnlySpan<byte> bytes)

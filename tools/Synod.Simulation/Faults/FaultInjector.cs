@@ -34,6 +34,10 @@ internal sealed class FaultInjector(World world, Chance chance)
         {
             Plan();
         }
+        if (mix.HasLateFrames)
+        {
+            world.LateFrames.Start();
+        }
         new LeaderFaults(world, this, new Chance(world.Options.Seed ^ 0x1EAD)).Start();
         new MovingPartition(world, this, new Chance(world.Options.Seed ^ 0x30E5)).Start();
         new ShortReigns(world, this, new Chance(world.Options.Seed ^ 0x5E16)).Start();
@@ -52,7 +56,11 @@ internal sealed class FaultInjector(World world, Chance chance)
         });
 
     /// <summary>No more faults; what was planned to be mended still is.</summary>
-    public void Stop() => IsStopped = true;
+    public void Stop()
+    {
+        IsStopped = true;
+        world.LateFrames.Stop();
+    }
 
     private void Add(bool wanted, params Action[] kinds)
     {

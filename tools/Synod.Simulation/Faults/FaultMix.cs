@@ -52,6 +52,9 @@ internal sealed record FaultMix
     /// <summary>The longest time between two stalls of most disks; zero: there are none.</summary>
     public TimeSpan StallingQuorums { get; init; }
 
+    /// <summary>See <see cref="LateFrames"/>.</summary>
+    public bool HasLateFrames { get; init; }
+
     public static FaultMix None => new()
     {
         Crashes = false,

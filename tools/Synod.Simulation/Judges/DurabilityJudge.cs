@@ -12,13 +12,20 @@ namespace Synod.Simulation.Judges;
 /// A promise or an acceptance is on the sender's medium when its message leaves. <see cref="PromiseJudge"/> sees an
 /// early message only if a power failure follows at once.
 /// </summary>
-internal sealed class DurabilityJudge(Verdicts verdicts, int nodes)
+internal sealed class DurabilityJudge(Verdicts verdicts, ChoiceJudge choices, int nodes)
 {
     private readonly Ballot[] _promised = new Ballot[nodes];
     private readonly HashSet<(int Machine, Ballot Ballot, Slot Slot)> _accepted = [];
 
-    public void Started(Life life) => DurableRecords.Follow(
-        life.Machine.Medium, life.Identity, (header, payload) => Take(life.Machine.Index, header, payload));
+    public void Started(Life life)
+    {
+        var machine = life.Machine;
+        JournalJudge? journal = null;
+        DurableRecords.Follow(
+            machine.Medium, life.Identity,
+            (header, payload) => Take(machine, life.IsRunning ? journal : null, header, payload));
+        journal = new JournalJudge(verdicts, life); // It must not get the records of earlier lives.
+    }
 
     /// <summary>The disk is wiped.</summary>
     public void Forget(Machine machine)
@@ -53,20 +60,26 @@ internal sealed class DurabilityJudge(Verdicts verdicts, int nodes)
         }
     }
 
-    private void Take(int machine, RecordHeader header, ReadOnlyMemory<byte> payload)
+    private void Take(Machine machine, JournalJudge? journal, RecordHeader header, ReadOnlyMemory<byte> payload)
     {
+        if (header.Kind == RecordKind.Opening)
+        {
+            journal?.Opened(header, payload);
+        }
         if (header.Kind != RecordKind.Host || header.Stream != LogHost.Stream)
         {
             return;
         }
         Check.That(RecordCodec.TryRead(payload, out var record));
+        journal?.Stored(header, record);
+        choices.Stored(machine, record);
         if (record.Kind is StateRecordKind.Promised or StateRecordKind.Accepted)
         {
-            _promised[machine] = Ballot.Max(_promised[machine], record.Ballot);
+            _promised[machine.Index] = Ballot.Max(_promised[machine.Index], record.Ballot);
         }
         if (record.Kind == StateRecordKind.Accepted)
         {
-            _accepted.Add((machine, record.Ballot, record.Slot));
+            _accepted.Add((machine.Index, record.Ballot, record.Slot));
         }
     }
 }

@@ -23,6 +23,9 @@ internal sealed class JudgeSet
     private readonly LocalReadJudge _localReads;
     private readonly SoundnessJudge _soundness;
     private readonly RestartJudge _restarts;
+    private readonly ChoiceJudge _choices;
+    private readonly SessionJudge _sessions;
+    private readonly ReadQuorumJudge _reads;
 
     public JudgeSet(World world)
     {
@@ -30,11 +33,15 @@ internal sealed class JudgeSet
         _agreement = new AgreementJudge(Verdicts, world.Scheduler);
         _effects = new EffectSumJudge(Verdicts);
         _promises = new PromiseJudge(Verdicts, world.Options.Nodes);
-        _durability = new DurabilityJudge(Verdicts, world.Options.Nodes);
+        _choices = new ChoiceJudge(Verdicts);
+        _sessions = new SessionJudge(Verdicts);
+        _reads = new ReadQuorumJudge(Verdicts, world);
+        _durability = new DurabilityJudge(Verdicts, _choices, world.Options.Nodes);
         _ballots = new BallotJudge(Verdicts, world.Options.Nodes);
         _localReads = new LocalReadJudge(Verdicts);
         _soundness = new SoundnessJudge(Verdicts, world.Options.NodeTimeout);
         _restarts = new RestartJudge(Verdicts, world.Options.Nodes);
+        AnswerAges = new AnswerAgeJudge(Verdicts, world);
         Leases = new LeaseJudge(Verdicts);
         ReferenceHistory = new ReferenceHistory(Verdicts, world.Scheduler, Leases, world.Options.Load);
         Watches = new WatchJudge(Verdicts, ReferenceHistory);
@@ -46,6 +53,8 @@ internal sealed class JudgeSet
             _promises.Sent(sender, kind, body);
             _durability.Sent(sender, kind, body);
             _ballots.Sent(sender, kind, body);
+            _choices.Sent(sender, kind, body);
+            _reads.Sent(sender, kind);
         };
         world.Network.OnSent += (from, _, _, frame) =>
         {
@@ -53,6 +62,7 @@ internal sealed class JudgeSet
             {
                 sender = from;
                 PacketText.ForEach(content, take);
+                AnswerAges.Sent(content);
             }
         };
     }
@@ -62,6 +72,8 @@ internal sealed class JudgeSet
     public ReferenceHistory ReferenceHistory { get; }
 
     public LeaseJudge Leases { get; }
+
+    public AnswerAgeJudge AnswerAges { get; }
 
     public WatchJudge Watches { get; }
 
@@ -74,9 +86,11 @@ internal sealed class JudgeSet
     public void NodeBuilt(Life life)
     {
         _agreement.Watch(life);
+        _choices.Watch(life);
         if (life.KeyValue is not null)
         {
             ReferenceHistory.Watch(life);
+            _sessions.Watch(life);
         }
     }
 
@@ -142,6 +156,10 @@ internal sealed class JudgeSet
     public void Heard(Machine machine, in ReplicaEvent e)
     {
         Events[e.Kind] = Events.GetValueOrDefault(e.Kind) + 1;
+        if (e.Kind == ReplicaEventKind.LeadershipTaken)
+        {
+            AnswerAges.Leads(machine.Life!);
+        }
         if (e.Kind is ReplicaEventKind.InvalidMessageDropped or ReplicaEventKind.DecreeContradicted &&
             !machine.World.Options.IsPlanted)
         {
@@ -150,7 +168,11 @@ internal sealed class JudgeSet
     }
 
     /// <summary>An operation was answered.</summary>
-    public void Answered(Operation operation) => _localReads.Answered(operation);
+    public void Answered(Operation operation)
+    {
+        _localReads.Answered(operation);
+        _reads.Answered(operation);
+    }
 
     /// <summary>A client still waits; is it for too long?</summary>
     public void StillWaiting(Machine machine, Operation operation, Instant calledAt, Instant now) =>

@@ -131,6 +131,7 @@ internal abstract class SideClient(World world, Chance chance)
     {
         public override void Answered(long revision, IReadOnlyList<LeaseAnswer> leases, TimeSpan age)
         {
+            client.Judges.AnswerAges.Answered(question.Life, revision, age);
             var seconds = leases[0].SecondsLeft(age);
             var isSure = leases[0].State == LeaseState.Gone || (leases[0].State == LeaseState.Alive && seconds > 0);
             tell(isSure ? seconds : null);

@@ -53,6 +53,9 @@ internal sealed partial class SimulatedNetwork
     /// <summary>A planted bug: what arrives instead of a frame. The frame itself, as a rule; null loses it.</summary>
     public Func<int, int, PeerLane, byte[], byte[]?>? Forge { get; set; }
 
+    /// <summary>Sees each frame that is not lost. If it returns true, the network does not deliver the frame.</summary>
+    public Func<int, int, PeerLane, byte[], bool>? Intercept { get; set; }
+
     /// <summary>How frames travel from one machine to another.</summary>
     public LinkConditions this[int from, int to] => _conditions[from, to];
 
@@ -121,6 +124,10 @@ internal sealed partial class SimulatedNetwork
         {
             return true;
         }
+        if (Intercept?.Invoke(from.Machine, to, lane, forged) == true)
+        {
+            return true;
+        }
         Travel(link, link.Connection, from.Machine, to, forged, inOrder: !conditions.Reorders, queued);
         if (_chance.Happens(conditions.Duplication))
         {
@@ -136,7 +143,7 @@ internal sealed partial class SimulatedNetwork
         Travel(link, link.Connection, from, to, frame, inOrder: false, queued: TimeSpan.Zero);
     }
 
-    /// <summary>A frame that is there without having travelled: for planted bugs.</summary>
+    /// <summary>Delivers a frame at once: for planted bugs, and for frames that were held back.</summary>
     internal void Conjure(int from, int to, PeerLane lane, byte[] frame) =>
         Between(from, to, lane).EndAt(to)?.Post(new PeerEvent(
             PeerEventKind.Frame, new NodeId((uint)from + 1), lane, frame, DataIdentity.None, null));

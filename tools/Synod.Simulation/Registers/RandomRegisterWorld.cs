@@ -26,6 +26,7 @@ internal static class RandomRegisterWorld
         var isHasty = new Chance(seed ^ 0x4A57).OneIn(3);
         // A majority removes tombstones there as soon as a voter is missing. With more keys, some rest for that long.
         var isTight = new Chance(seed ^ 0x7167).OneIn(2);
+        var hasColdKeys = new Chance(seed ^ 0xC01D).OneIn(3);
         var clients = chance.OneIn(6) ? 16 : chance.Between(3, 9);
         var chaos = chance.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)) * length;
         var thinkLeast = chaos * clients * 2 / OperationsMost;
@@ -39,7 +40,9 @@ internal static class RandomRegisterWorld
             MembersChangeEvery = chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(1500)),
             Clients = clients,
             HasWatcher = new Chance(seed ^ 0x3A7C).OneIn(3),
-            Values = chance.Between(1, 4) * (isTight ? 6 : 1),
+            HasScanner = new Chance(seed ^ 0x5CA9).OneIn(2),
+            HasColdKeys = hasColdKeys,
+            Values = chance.Between(1, 4) * (hasColdKeys ? 20 : isTight ? 6 : 1),
             Lists = chance.Between(1, 2),
             ThinkMost = think > thinkLeast ? think : thinkLeast,
             TimeToLiveMost = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 100 : 1500),
@@ -52,6 +55,7 @@ internal static class RandomRegisterWorld
                 Partitions = Has(2),
                 Disks = Has(3),
                 LongAbsence = Has(4),
+                HasLateFrames = new Chance(seed ^ 0x1A70).OneIn(3),
             },
             Registers = new RegisterOptions
             {
@@ -111,6 +115,16 @@ internal static class RandomRegisterWorld
         foreach (var machine in world.Machines)
         {
             machine.Disk.Spikes = chance.OneIn(2) ? 0.01 : 0;
+        }
+        if (chance.OneIn(4))
+        {
+            // One member misses many changes, and still completes some of its own requests.
+            var lagging = chance.Below(world.Options.Nodes);
+            foreach (var (_, _, conditions) in world.Network.All().Where(link => link.To == lagging))
+            {
+                conditions.Loss = 0.4;
+                conditions.DelayMost = TimeSpan.FromMilliseconds(40);
+            }
         }
     }
 }

@@ -17,6 +17,10 @@ internal sealed class RegisterFaults(RegisterWorld world, Chance chance)
         Add(mix.Pauses, PauseOne, PauseOne);
         Add(mix.Partitions, SplitInTwo, IsolateOne, CutOneWay, CutOneLink, ResetLinks, HealNetwork, HealNetwork);
         Add(mix.Disks, StallDisk, SlowDisk, FailSync, FillDisk);
+        if (mix.HasLateFrames)
+        {
+            world.LateFrames.Start();
+        }
         if (mix.LongAbsence)
         {
             world.Scheduler.After(chance.Between(TimeSpan.Zero, world.Options.Chaos / 3), BeginAbsence);

@@ -1,5 +1,6 @@
 using Synod.Simulation.Blobs;
 using Synod.Simulation.Clients;
+using Synod.Simulation.Faults;
 using Synod.Simulation.Judges;
 using Synod.Simulation.Network;
 using Synod.Simulation.Registers.Clients;
@@ -31,11 +32,13 @@ internal sealed class RegisterWorld
         Soundness = new RegisterSoundnessJudge(Verdicts, this);
         Faults = new RegisterFaults(this, chance.Fork());
         Network = new SimulatedNetwork(Scheduler, chance.Fork(), options.Nodes + options.Spares);
-        Durability = new RegisterDurabilityJudge(Verdicts, Network);
         Members = new RegisterMembers(this, chance.Fork());
         Machines = [.. Enumerable.Range(0, options.Nodes + options.Spares).Select(i => new RegisterMachine(this, i, chance.Fork()))];
         _clients = [.. Enumerable.Range(0, options.Clients).Select(i => new RegisterClient(this, i, chance.Fork()))];
         _watcher = options.HasWatcher ? new WatchingClient(this, chance.Fork()) : null;
+        Scanner = options is { HasScanner: true, Clients: > 0 } ? new ScanningClient(this, chance.Fork()) : null;
+        Proposals = new StoredProposals(Members);
+        Durability = new RegisterDurabilityJudge(this);
     }
 
     public RegisterWorldOptions Options { get; }
@@ -43,6 +46,8 @@ internal sealed class RegisterWorld
     public Scheduler Scheduler { get; }
 
     public SimulatedNetwork Network { get; }
+
+    public LateFrames LateFrames => field ??= new LateFrames(Scheduler, Network, new Chance(Options.Seed ^ 0x1A7E));
 
     public IReadOnlyList<RegisterMachine> Machines { get; }
 
@@ -57,6 +62,10 @@ internal sealed class RegisterWorld
     public RegisterFaults Faults { get; }
 
     public KeyHistory History { get; }
+
+    public StoredProposals Proposals { get; }
+
+    public ScanningClient? Scanner { get; }
 
     public Verdicts Verdicts { get; }
 
@@ -89,6 +98,7 @@ internal sealed class RegisterWorld
             client.Start();
         }
         _watcher?.Start();
+        Scanner?.Start();
         WatchClients();
     }
 
@@ -115,6 +125,7 @@ internal sealed class RegisterWorld
     {
         Scheduler.Say("healing");
         Faults.Stop();
+        LateFrames.Stop();
         Members.Stop();
         Network.HealAll();
         foreach (var (_, _, conditions) in Network.All())

@@ -23,6 +23,9 @@ internal sealed record RegisterFaultMix
 
     /// <summary>One node is down for most of the time.</summary>
     public bool LongAbsence { get; init; }
+
+    /// <summary>See <see cref="Faults.LateFrames"/>.</summary>
+    public bool HasLateFrames { get; init; }
 }
 
 /// <summary>Mistakes of an API in front of the registers, or of a client library.</summary>
@@ -56,6 +59,12 @@ internal sealed record RegisterWorldOptions
 
     /// <summary>Whether a further client watches a key of its own.</summary>
     public bool HasWatcher { get; init; }
+
+    /// <summary>Whether the keys are often listed and counted.</summary>
+    public bool HasScanner { get; init; }
+
+    /// <summary>Whether the clients move on from key to key. No write then repairs what a node has missed.</summary>
+    public bool HasColdKeys { get; init; }
 
     /// <summary>Keys with a single value, which is changed, deleted and expires.</summary>
     public int Values { get; init; } = 3;

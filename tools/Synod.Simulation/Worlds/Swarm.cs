@@ -24,6 +24,10 @@ internal static class Swarm
             return options; // The first start needs every member, so it has gentler faults.
         }
         var faults = Draw(options.Faults, options.Replica.ElectionTimeout, chance);
+        if (new Chance(options.Seed ^ 0x1A72).OneIn(3))
+        {
+            faults = faults with { HasLateFrames = true, Crashes = true, Every = options.Faults.Every };
+        }
         // Where leaders sleep for long, clients are mostly quiet: old writes must find free slots when the sleeper is
         // back.
         var isQuiet = faults.SleepingLeaders > LongSleep && chance.Below(4) > 0;

@@ -6,6 +6,7 @@ using Synod.KeyValue;
 using Synod.KeyValue.Compaction;
 using Synod.Paxos;
 using Synod.Simulation.Clients;
+using Synod.Simulation.Faults;
 using Synod.Simulation.Judges;
 using Synod.Simulation.Load;
 using Synod.Simulation.Network;
@@ -62,6 +63,8 @@ internal sealed partial class World
     public Scheduler Scheduler { get; }
 
     public SimulatedNetwork Network { get; }
+
+    public LateFrames LateFrames => field ??= new LateFrames(Scheduler, Network, new Chance(Options.Seed ^ 0x1A7E));
 
     public IReadOnlyList<Machine> Machines { get; }
 

@@ -53,6 +53,8 @@ internal static class LogWorlds
             new("a leader transfers its leadership", CountOf(world, ReplicaEventKind.LeadershipTransferred)),
             new("a killed node is compared with what it had shown", judges.RestartsCompared),
             new("a wiped node is refused", world.IdentitiesRefused),
+            new("a frame is held back", world.LateFrames.Delayed, PerSeedMin: 1),
+            new("a frame arrives after its receiver's restart", world.LateFrames.AfterRestart, PerSeedMin: 1),
             new("a file rots", world.Machines.Count(static machine => machine.HasRotten)),
         ]);
     }

@@ -21,7 +21,7 @@ internal static class StateRecordCodec
     public const byte Removed = 3;
     private const byte Floor = 4;
     private const byte RunningTime = 5;
-    private const byte ExpiresSince = 6;
+    public const byte ExpiresSince = 6;
     public const byte Membership = 7;
 
     /// <summary>

@@ -30,5 +30,16 @@ internal sealed class KeyHistory(Scheduler scheduler)
         operation.Ending = ending;
     }
 
+    /// <summary>The operation whose time to live a value has.</summary>
+    public KeyOperation SetterOfTimeToLive(ulong value)
+    {
+        var operation = _operations[(int)value - 1];
+        while (operation.KeepsTimeToLive && operation.Expected != 0)
+        {
+            operation = _operations[(int)operation.Expected - 1];
+        }
+        return operation;
+    }
+
     public int Count(Ending ending) => _operations.Count(operation => operation.Ending == ending);
 }

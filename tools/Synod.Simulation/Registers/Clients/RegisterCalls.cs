@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Synod.Registers;
 using Synod.Registers.Requests;
@@ -81,4 +82,8 @@ internal static class KeyNames
     public static string ValueAt(int number) => $"{Value}{number}";
 
     public static string ListAt(int number) => $"{List}{number}";
+
+    /// <summary>Each key is counted in a group of its own, so that two wrong counts cannot cancel out.</summary>
+    public static byte GroupOf(ReadOnlySpan<byte> key) =>
+        checked((byte)((2 * int.Parse(key[1..], CultureInfo.InvariantCulture)) + (key[0] == List ? 1 : 0)));
 }

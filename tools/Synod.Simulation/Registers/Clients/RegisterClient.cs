@@ -9,6 +9,8 @@ namespace Synod.Simulation.Registers.Clients;
 /// <summary>A client with one request at a time. It changes the node from time to time, and after failures.</summary>
 internal sealed class RegisterClient(RegisterWorld world, int number, Chance chance) : IKeyCaller
 {
+    private const int HotKeys = 4;
+
     private readonly SortedDictionary<string, ulong> _lastSeen = new(StringComparer.Ordinal);
     private int _machine = number % world.Options.Nodes;
 
@@ -92,8 +94,7 @@ internal sealed class RegisterClient(RegisterWorld world, int number, Chance cha
             _ => KeyOperationKind.Scan,
         };
         var isOfList = kind == KeyOperationKind.Append || (kind == KeyOperationKind.Get && chance.OneIn(5));
-        var key = isOfList
-            ? KeyNames.ListAt(chance.Below(world.Options.Lists)) : KeyNames.ValueAt(chance.Below(world.Options.Values));
+        var key = isOfList ? KeyNames.ListAt(chance.Below(world.Options.Lists)) : KeyNames.ValueAt(DrawValue());
         var writesValue = kind is KeyOperationKind.Put or KeyOperationKind.Swap;
         var keeps = kind == KeyOperationKind.Swap && chance.OneIn(2);
         var timeToLive = writesValue && !keeps && chance.OneIn(2)
@@ -115,6 +116,17 @@ internal sealed class RegisterClient(RegisterWorld world, int number, Chance cha
             CalledAt = world.Scheduler.Now,
             Called = world.History.NextPlace(),
         };
+    }
+
+    private int DrawValue()
+    {
+        var values = world.Options.Values;
+        if (!world.Options.HasColdKeys)
+        {
+            return chance.Below(values);
+        }
+        var firstHot = (int)(values * (world.Scheduler.Now.Nanoseconds / world.Options.Chaos.TotalNanoseconds));
+        return chance.Between(chance.OneIn(4) ? 0 : firstHot, firstHot + HotKeys - 1) % values;
     }
 
     private void ChangeNode() => _machine = chance.Below(world.Machines.Count);

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Synod.Contracts.Messages;
 using Synod.Registers;
+using Synod.Registers.Copies;
 
 namespace Synod.Simulation.Registers.Clients;
 
@@ -8,7 +9,7 @@ namespace Synod.Simulation.Registers.Clients;
 /// The change function of simulated clients. The value of a key begins with the number of the operation that wrote it. A
 /// list consists of such numbers.
 /// </summary>
-internal sealed class SimulatedFunction : IChangeFunction
+internal sealed class SimulatedFunction : IChangeFunction, IRegisterClasses
 {
     public const int EntryBytes = 4;
 
@@ -44,6 +45,12 @@ internal sealed class SimulatedFunction : IChangeFunction
 
     /// <summary>The milliseconds that a change sets if its time to live depends on the value that it has found.</summary>
     public static uint Vary(uint timeToLive, ulong found) => found % 2 == 1 ? 1 + (timeToLive / 20) : timeToLive;
+
+    public static bool IsOdd(ReadOnlySpan<byte> payload) => payload[0] % 2 == 1;
+
+    public bool IsMarked(ReadOnlySpan<byte> key, ReadOnlySpan<byte> payload) => IsOdd(payload);
+
+    public byte GroupOf(ReadOnlySpan<byte> key) => KeyNames.GroupOf(key);
 
     public bool ReadsTimeToLive(ReadOnlySpan<byte> change) => change[^1] == 1;
 

@@ -1,15 +1,21 @@
+using System.Text;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
+using Synod.Paxos.Registers;
 using Synod.Registers.Expiry;
 using Synod.Registers.Storage;
+using Synod.Simulation.Registers.Nodes;
 using Synod.Storage.Format;
 
 namespace Synod.Simulation.Registers.Judges;
 
 /// <summary>What the journal of one acceptor has made durable, including what was later trimmed.</summary>
-internal sealed class DurableRegisters
+internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge judge)
 {
     private readonly HashSet<Ballot> _accepted = [];
+
+    /// <summary>By the position of a stamp: the earliest running time from which the node has counted.</summary>
+    private readonly Dictionary<ulong, ulong> _countedSince = [];
     private readonly ExpiryClock _unusedExpiries = new(0);
     private RegisterCarry _carry;
 
@@ -19,12 +25,16 @@ internal sealed class DurableRegisters
     /// <summary>A ballot belongs to one register, so the key is not needed.</summary>
     public bool HasAccepted(Ballot ballot) => _accepted.Contains(ballot);
 
+    /// <summary>The age of a time to live that the node would recover, by the position of its stamp.</summary>
+    public TimeSpan AgeAt(ulong position) => TimeSpan.FromMilliseconds(
+        _carry.RunningTime - Math.Min(_carry.RunningTime, _countedSince.GetValueOrDefault(position, ulong.MaxValue)));
+
     public void Take(RecordHeader header, ReadOnlyMemory<byte> payload)
     {
         if (header.Kind == RecordKind.Host)
         {
             Check.That(StateRecordCodec.TryApply(payload, table: null, _unusedExpiries, ref _carry));
-            TakeAcceptances(payload);
+            TakeAcceptances(header, payload);
         }
         else if (RegisterCarry.TryRead(payload, out var carry))
         {
@@ -38,28 +48,22 @@ internal sealed class DurableRegisters
     }
 
     /// <summary>A table would show only the last of several acceptances of a key in one record.</summary>
-    private void TakeAcceptances(ReadOnlyMemory<byte> record)
+    private void TakeAcceptances(RecordHeader header, ReadOnlyMemory<byte> record)
     {
         var reader = new ByteReader(record);
+        StoredProposal? last = null;
         while (!reader.IsAtEnd)
         {
             switch (reader.U8())
             {
                 case StateRecordCodec.State or StateRecordCodec.StateInTransaction:
-                    reader.Bytes();
-                    reader.Ballot();
-                    if (reader.Ballot() is { IsNone: false } accepted)
-                    {
-                        _accepted.Add(accepted);
-                        reader.Bytes();
-                    }
+                    last = TakeState(header, isPatch: false, ref reader);
                     break;
                 case StateRecordCodec.PatchedState:
-                    reader.Bytes();
-                    reader.Ballot();
-                    _accepted.Add(reader.Ballot());
-                    reader.Ballot();
-                    reader.Bytes();
+                    last = TakeState(header, isPatch: true, ref reader);
+                    break;
+                case StateRecordCodec.ExpiresSince when last is not null:
+                    TakeCount(last, since: reader.U64());
                     break;
                 case StateRecordCodec.Removed:
                     reader.Bytes();
@@ -73,6 +77,48 @@ internal sealed class DurableRegisters
             }
         }
         Check.That(!reader.IsBad);
+    }
+
+    private StoredProposal? TakeState(RecordHeader header, bool isPatch, ref ByteReader reader)
+    {
+        var key = Encoding.Latin1.GetString(reader.Bytes().Span);
+        reader.Ballot();
+        var ballot = reader.Ballot();
+        if (ballot.IsNone)
+        {
+            return null;
+        }
+        var baseBallot = isPatch ? reader.Ballot() : Ballot.None;
+        var value = reader.Bytes();
+        var proposals = machine.World.Proposals;
+        if (isPatch)
+        {
+            if (proposals.Find(key, baseBallot) is not { } basis)
+            {
+                return null; // A torn write has lost the record of the base, so recovery discards this one too.
+            }
+            var patch = new Patch(baseBallot, value);
+            var patched = new byte[patch.LengthFrom(basis.Value.Length)!.Value];
+            patch.Apply(basis.Value.Span, patched);
+            value = patched;
+        }
+        var proposal = new StoredProposal(key, ballot, value, header.Configuration);
+        if (_accepted.Add(ballot))
+        {
+            judge.Accepted(machine, header.Number, proposal);
+        }
+        proposals.Add(machine, proposal);
+        return proposal;
+    }
+
+    private void TakeCount(StoredProposal proposal, ulong since)
+    {
+        var position = AgeRuns.PositionOf(proposal.Head.ExpiryStamp);
+        _countedSince[position] = Math.Min(since, _countedSince.GetValueOrDefault(position, since));
+        if (machine.Process is { IsRunning: true })
+        {
+            judge.Counted(machine, proposal, AgeAt(position));
+        }
     }
 
     private static int NumbersOf(byte kind) => kind switch

@@ -72,11 +72,7 @@ internal static class KeyLinearizabilityJudge
     /// <param name="value">The number of the operation that wrote the value.</param>
     public static long? DeadlineOf(KeyHistory history, ulong value)
     {
-        var operation = history.Operations[(int)value - 1];
-        while (operation.KeepsTimeToLive && operation.Expected != 0)
-        {
-            operation = history.Operations[(int)operation.Expected - 1];
-        }
+        var operation = history.SetterOfTimeToLive(value);
         // Without an answer, the operation may have found a value that gives the shorter time.
         var timeToLive = !operation.VariesTimeToLive ? operation.TimeToLive : TimeSpan.FromMilliseconds(
             SimulatedFunction.Vary(

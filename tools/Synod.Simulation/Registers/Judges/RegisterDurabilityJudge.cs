@@ -9,8 +9,8 @@ using Synod.Registers.Repair;
 using Synod.Registers.Scans;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Judges;
-using Synod.Simulation.Network;
 using Synod.Simulation.Registers.Nodes;
+using Synod.Storage.Format;
 
 namespace Synod.Simulation.Registers.Judges;
 
@@ -21,6 +21,8 @@ namespace Synod.Simulation.Registers.Judges;
 internal sealed class RegisterDurabilityJudge
 {
     private readonly Verdicts _verdicts;
+    private readonly AcceptanceJudge _acceptances;
+    private readonly RescanJudge _rescans;
     private readonly DurableRegisters[] _disks;
 
     /// <summary>The round of each PrepareAll. Its answer does not repeat it.</summary>
@@ -31,18 +33,27 @@ internal sealed class RegisterDurabilityJudge
     private int _to;
     private MessageKind _kind;
 
-    public RegisterDurabilityJudge(Verdicts verdicts, SimulatedNetwork network)
+    public RegisterDurabilityJudge(RegisterWorld world)
     {
-        _verdicts = verdicts;
-        _disks = [.. Enumerable.Range(0, network.Machines).Select(static _ => new DurableRegisters())];
+        var network = world.Network;
+        _verdicts = world.Verdicts;
+        _acceptances = new AcceptanceJudge(world);
+        _rescans = new RescanJudge(world);
+        _disks = [.. world.Machines.Select(machine => new DurableRegisters(machine, _acceptances))];
         _incarnations = new uint[network.Machines];
         network.OnSent += (from, to, _, frame) => Sent(from, to, frame);
     }
 
     private DurableRegisters Disk => _disks[_from];
 
-    public void Started(RegisterMachine machine) =>
+    public void Started(RegisterMachine machine)
+    {
         DurableRecords.Follow(machine.Medium, machine.Identity, _disks[machine.Index].Take);
+        if (machine.Medium.HasUnsynced(SegmentName.MarkFile))
+        {
+            _verdicts.Add("durability", $"{machine} runs with a journal mark that a power failure can damage");
+        }
+    }
 
     private void Sent(int from, int to, ReadOnlyMemory<byte> frame)
     {
@@ -99,6 +110,7 @@ internal sealed class RegisterDurabilityJudge
                 return;
             case MessageKind.Compared:
                 RequireMark(_passes[(_to, ticket)]);
+                _acceptances.PromisedAll(_from, _passes[(_to, ticket)]);
                 RangeAnswer.TryRead(ref reader);
                 return;
             case MessageKind.Confirmed:
@@ -115,19 +127,28 @@ internal sealed class RegisterDurabilityJudge
                 RequireVotes(_pages[(_to, ticket)], PageVotes.TryRead(ref reader)!);
                 return;
             case MessageKind.Ages:
-                AgeRunCodec.TryRead(ref reader);
+                AgeRunCodec.TryRead(ref reader)!.ForEach(RequireAge);
                 return;
             case MessageKind.Horizons:
+                var horizons = HorizonState.Read(ref reader);
+                _rescans.Told(_from, header.Configuration, horizons);
                 // The common horizon is a fact about the cluster, which stays true if this node forgets it.
-                RequireUpTo("horizon", HorizonState.Read(ref reader).Own, Disk.Carry.Horizons.Own);
+                RequireUpTo("horizon", horizons.Own, Disk.Carry.Horizons.Own);
                 return;
             case MessageKind.Surveyed:
-                RequireUpTo("refused round", reader.U64(), Disk.Carry.Membership.RefusedUpTo);
+                var refused = reader.U64();
+                RequireUpTo("refused round", refused, Disk.Carry.Membership.RefusedUpTo);
+                _acceptances.PromisedAll(_from, refused);
                 if (reader.Flag())
                 {
-                    RequireUpTo("rewrite", header.Configuration, Math.Max(Disk.Carry.Membership.Rewritten, 1));
+                    RequireRewritten(header.Configuration);
+                    _rescans.Completed(header.Configuration, Disk.Carry.Horizons);
                 }
                 return;
+            case MessageKind.Settled or MessageKind.Collect:
+                // A node that still asks the old members could get a removed value back from them.
+                RequireRewritten(header.Configuration);
+                break;
             case MessageKind.Traced:
                 RequireMark(reader.Ballot().Round);
                 reader.U64();
@@ -177,6 +198,13 @@ internal sealed class RegisterDurabilityJudge
             _verdicts.Add("durability", $"n{_from + 1} sends a {_kind} with the value of {ballot}; its disk lacks it");
         }
     }
+
+    private void RequireAge(AgeRun run) => RequireUpTo(
+        "age", (ulong)run.Least.TotalMilliseconds,
+        (ulong)(Disk.AgeAt(run.First) + AcceptanceJudge.Rounding).TotalMilliseconds);
+
+    private void RequireRewritten(ulong configuration) =>
+        RequireUpTo("rewrite", configuration, Math.Max(Disk.Carry.Membership.Rewritten, 1));
 
     /// <summary>The mark covers the rounds that a node has used or promised.</summary>
     private void RequireMark(ulong round) => RequireUpTo("round", round, Disk.Carry.Mark);

@@ -15,6 +15,8 @@ internal sealed class RegisterMembers(RegisterWorld world, Chance chance)
     private int _sparesUsed;
     private bool _isStopped;
 
+    public IReadOnlyList<Configuration> All => _all;
+
     /// <summary>The newest configuration.</summary>
     public Configuration Current => _all[^1];
 
@@ -30,6 +32,8 @@ internal sealed class RegisterMembers(RegisterWorld world, Chance chance)
         && !(machine.Process.Blobs?.Node.CompleteAt < Current.Number));
 
     private bool IsGradual => world.Options.Seed % 2 == 0;
+
+    public Configuration Numbered(ulong number) => _all[(int)number - 1];
 
     /// <summary>Whether a machine must run: it is a member, or the newest change still needs it.</summary>
     public bool Needs(RegisterMachine machine) =>

@@ -1,4 +1,3 @@
-using System.Text;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Copies;
@@ -52,6 +51,10 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
             return;
         }
         var (kind, isRead) = (chance.Below(16), chance.OneIn(3));
+        if (World.Options.HasScanner && chance.OneIn(4))
+        {
+            kind = 15;
+        }
         var keys = Enumerable.Range(0, kind < 4 ? 1 : chance.Between(2, KeysMost)).Select(_ => chance.Pick(owner.Keys));
         var operation = Begin(process, kind == 15 ? [] : [.. keys.Distinct().Select(key => Draw(key, isRead))]);
         if (owner.Bug == TransactionBug.SeparateChanges && kind is >= 4 and < 15 && !isRead)
@@ -70,11 +73,13 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
         {
             < 4 when isRead => new Read(this, operation, 0),
             < 4 => new Change(this, operation, operation.Accesses[0], static () => true),
-            15 => new Scan(this, operation) { Shortcut = chance.OneIn(2) ? new CopyWalk() : null },
+            15 => new TransactionScan(owner, operation, End) { Shortcut = DrawShortcut() },
             < 10 when !isRead => new Changes(this, operation, declines: chance.OneIn(10)) { Waits = !chance.OneIn(4) },
             _ => new Computation(this, operation, isRead),
         });
     }
+
+    private ScanShortcut? DrawShortcut() => chance.Pick<ScanShortcut?>([null, new KeyTally(), new CopyWalk()]);
 
     private void ReadFrom(TransactionOperation operation, int index) =>
         operation.Process.Node.Submit(new Read(this, operation, index));
@@ -151,31 +156,6 @@ internal sealed class TransactionClient(TransactionWorld owner, Chance chance)
 
         public override void Fail(RegisterFailure failure) => client.End(operation, failure);
     }
-
-    /// <summary>A scan is not one moment, so each missing key counts as a read of its own.</summary>
-    private sealed class Scan(TransactionClient client, TransactionOperation operation)
-        : ScanRequest(default, default, 99)
-    {
-        public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> keys, ReadOnlyMemory<byte>? next)
-        {
-            foreach (var key in client.Owner.Keys.Except(keys.Select(static key => Encoding.ASCII.GetString(key.Span))))
-            {
-                client.Owner.History.Add(new TransactionOperation(
-                    (ulong)client.Owner.History.Count + 1, [new(key, AccessKind.Read)], operation.Process,
-                    operation.CalledAt)
-                {
-                    IsOfScan = true,
-                    Ending = Ending.Done,
-                    EndedAt = client.World.Scheduler.Now,
-                });
-            }
-            client.End(operation, null);
-        }
-
-        public override void Fail(RegisterFailure failure) => client.End(operation, failure);
-    }
-
-    private TransactionWorld Owner => owner;
 
     private sealed class Changes(TransactionClient client, TransactionOperation operation, bool declines)
         : ChangesRequest(

@@ -2,6 +2,7 @@ using System.Text;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers;
+using Synod.Registers.Copies;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Registers.Clients;
 using Synod.Simulation.Registers.Nodes;
@@ -67,7 +68,7 @@ internal sealed class TransactionOperation(ulong number, Access[] accesses, Regi
     /// <summary>An operation that must take effect earlier, although the two overlap in time.</summary>
     public TransactionOperation? Follows { get; set; }
 
-    /// <summary>Whether it is a key that a scan has not listed. Such a read has no version.</summary>
+    /// <summary>Whether it is one key of a scan. A key that the scan has not listed has no version.</summary>
     public bool IsOfScan { get; init; }
 
     public override string ToString() =>
@@ -75,8 +76,11 @@ internal sealed class TransactionOperation(ulong number, Access[] accesses, Regi
 }
 
 /// <summary>Interprets an <see cref="Access"/>. Each outcome is the state before the change.</summary>
-internal sealed class AccessFunction : IChangeFunction
+internal sealed class AccessFunction : IChangeFunction, IRegisterClasses
 {
+    /// <summary>The lists of commit records get a group that no key of a client has.</summary>
+    public byte GroupOf(ReadOnlySpan<byte> key) => key[0] == byte.MaxValue ? byte.MaxValue : KeyNames.GroupOf(key);
+
     public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
     {
         var (kind, timeToLive) = ((AccessKind)change[0], BitConverter.ToInt32(change[5..]));
