@@ -51,6 +51,14 @@ BUGS = [
     ("earlier answer counts", "the leader's answer to an earlier question of a follower counts for the present one", [
         (PAXOS + "ReadQuestion.cs", "if (IsOpen && answer.Request == _request)", "if (IsOpen && (answer.Request == _request || BUG))"),
         (PAXOS + "ReadQuestion.cs", "new ReadReady(answer.Request,", "new ReadReady(_request,")]),
+    # Late answers
+    ("late: read of an earlier process", "each process numbers its reads from 1, so an old answer fits a new read", [
+        (ENGINE + "Core/ReadBatcher.cs", "_request = firstRequest;", "_request = BUG ? 0 : firstRequest;")]),
+    ("late: renewal of an earlier process", "each process numbers its questions for the leader from 1", [
+        (ENGINE + "LeaderQueries/LeaderQueryExchange.cs", "_number = firstNumber;", "_number = BUG ? 0 : firstNumber;")]),
+    ("late: age of the last attempt", "the answer to a renewal counts from the last repetition of its question", [
+        (ENGINE + "LeaderQueries/LeaderQueryExchange.cs", "SentAt[(int)reply.Id.Attempt - 1]",
+         "SentAt[reply.Id.Attempt < answered.SentAt.Count && BUG ? ^1 : (int)reply.Id.Attempt - 1]")]),
     # Promises and acceptances
     ("early promise", "a promise leaves before it is durable", [
         (PAXOS + "PeerMessages.cs", "context.Output.Send(from.Node, page, context.Output.LastRecord);",
@@ -227,12 +235,14 @@ REGISTER_BUGS = [
     ("copy: own disk", "a node confirms its own states before they are durable", [
         (REGISTERS + "Copies/CopyComparison.cs", "Copy.Record <= persistedUpTo;",
          "(Copy.Record <= persistedUpTo || BUG);")]),
+    ("copy: newer here", "a value that is newer than those of the peers is confirmed, although it is not chosen", [
+        (REGISTERS + "Copies/CopyComparison.cs", "!= entry.Accepted);",
+         "is var own && (own < entry.Accepted || (own > entry.Accepted && !BUG)));")]),
+    ("late: report to an earlier process", "each process begins its reads with the same ticket", [
+        (REGISTERS + "Reads/ReadExchange.cs", "context.DrawTicket(),", "context.DrawTicket() * (BUG ? 0UL : 1UL),")]),
     ("copy: only here", "a key that no peer lists is confirmed", [
         (REGISTERS + "Copies/CopyComparison.cs", "!listed.Contains(entry.Key)",
          "!listed.Contains(entry.Key) && !BUG")]),
-    ("copy: intents", "the registers of a transaction are confirmed", [
-        (REGISTERS + "Copies/CopyComparison.cs", "Transactions.UnfinishedKeys)",
-         "Transactions.UnfinishedKeys.Where(_ => !BUG))")]),
     ("copy: changed meanwhile", "a change during the comparison is confirmed", [
         (REGISTERS + "Copies/CopyScans.cs", "Compared = _comparison.Copy;",
          "Compared = BUG ? null : _comparison.Copy;")]),
@@ -454,6 +464,9 @@ TRANSACTION_BUGS = [
          "!HasPayload && (TransactionBytes == 0 || BUG);")]),
     ("transaction: lists not read", "a recovery forgets a commit record without reading its lists of keys", [
         (STEPS + "RecoveryCoordinator.cs", "Awaited == 0 && _lists", "!BUG && Awaited == 0 && _lists")]),
+    ("copy: intents", "the registers of a transaction are confirmed", [
+        (REGISTERS + "Copies/CopyComparison.cs", "Transactions.UnfinishedKeys)",
+         "Transactions.UnfinishedKeys.Where(_ => !BUG))")]),
     ("transaction: scan ignores intents", "a scan does not read a register with an intent", [
         (REGISTERS + "Scans/ScanExchange.cs", "|= entry.IsUnfinished;", "|= entry.IsUnfinished && !BUG;")]),
 ]
@@ -628,43 +641,16 @@ def kind_of(number):
 
 # Random worlds need luck for these bugs, so it is no failure if none finds them. The named test checks the same rule.
 RARE = {
-    "earlier round counts": "A_relayed_question_confirms_nothing_and_waits_for_a_round_sent_after_it",
-    "votes survive the ballot": "Votes_under_an_earlier_ballot_of_the_same_leader_do_not_count",
     "leads on after an install": "A_leader_with_an_open_decree_below_the_slot_states_nothing_as_chosen_any_more",
-    "carry without promises": "Every_durable_promise_is_found_after_a_crash_at_any_time",
     "journal shows too early": "No_decree_leaves_memory_before_the_journal_holds_it",
-    "journal shows below a snapshot": "A_peer_that_asks_for_slots_below_an_installed_snapshot_gets_the_snapshot",
     "jump taken for a prefix":
         "Acceptances_from_before_a_jump_to_a_snapshot_are_never_taken_for_chosen_when_that_snapshot_is_damaged",
-    "one slot too many trimmed": "A_power_failure_at_any_request_loses_no_record_above_the_trimmed_ones",
-    "snapshot forgets answers": "After_an_install_every_later_decree_comes_to_the_same",
-    "replaced session runs": "A_new_session_supersedes_the_nodes_earlier_one",
     "stale expiry counts": "An_expiry_of_an_earlier_leader_ends_nothing",
-    "register promised too early": "Acceptors_answer_only_when_their_state_is_durable",
-    "time to live of another value": "A_time_to_live_that_was_never_chosen_does_not_count_for_another_change",
-    "low ballots after a change":
-        "After_a_change_of_members_every_register_refuses_the_rounds_that_were_promised_in_any",
-    "removed during a change of members": "Deleted_registers_stay_until_the_change_of_members_is_complete",
-    "horizon: dead basis counts": "A_conditional_Accept_is_not_based_on_a_deleted_value",
-    "horizon: without a promise": "A_peer_of_a_pass_refuses_the_rounds_below_its_horizon",
-    "horizon: change runs twice": "A_change_whose_answer_was_lost_is_not_applied_again_after_the_removal",
-    "horizon: lost with its members": "A_deleted_value_stays_dead_when_the_members_with_a_horizon_are_replaced",
     "horizon: repeated in one message": "A_repeated_change_does_not_write_before_it_has_a_promise",
     "horizon: read without locks": "A_read_of_missing_registers_locks_them_only_if_a_horizon_has_risen_meanwhile",
-    "copy: early digests": "Equal_values_count_only_when_they_are_durable",
-    "copy: own disk": "Equal_values_count_only_when_they_are_durable",
-    "copy: only here": "A_value_that_only_this_node_holds_is_not_confirmed",
-    "copy: intents": "The_keys_of_a_committed_transaction_count_before_they_are_applied",
-    "copy: changed meanwhile": "A_value_that_arrives_during_the_comparison_is_not_confirmed",
-    "copy: changed later": "A_value_that_arrives_after_the_comparison_is_not_confirmed",
-    "copy: late scan": "A_count_does_not_join_a_comparison_that_has_begun",
-    "ages: any digest": "A_young_key_does_not_get_the_count_of_the_run_around_its_stamp",
-    "ages: early runs": "A_count_leaves_only_after_it_is_durable",
     "pass: old owner": "An_owner_from_before_its_upload_costs_no_chunk",
     "pass: any digest": "A_section_matches_only_with_the_same_committed_chunks",
     "page: own disk": "The_sender_of_a_page_counts_its_own_votes_only_when_they_are_durable",
-    "page: any value": "A_page_does_not_bring_back_the_old_value_of_its_sender",
-    "page: missed keys": "A_register_that_the_sender_of_a_page_lacks_moves_too",
     "page: dead value": "A_page_does_not_bring_back_a_dead_value",
     "grace is counted down": "A_renewal_in_the_grace_of_a_new_leader_waits_for_no_write_and_holds_at_the_next_one",
     "node: restart moves the vote": "Instances_that_restart_with_their_disks_change_no_member",
@@ -673,8 +659,6 @@ RARE = {
     "life: age of a lease": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: age of a session": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: chunks flood a link": "An_upload_that_outlasts_every_deadline_succeeds",
-    "one slot early": "A_wrong_vote_during_a_change_is_found",
-    "mark not synced at start": "The_mark_survives_a_killed_process_and_then_a_power_failure",
     "disk: renamed without a sync": "A_file_is_synced_before_its_rename_and_its_name_before_any_later_work",
     "disk: name without a sync": "A_file_is_synced_before_its_rename_and_its_name_before_any_later_work",
 }
