@@ -10,6 +10,10 @@ public sealed class RegisterWorldTests(ITestOutputHelper output)
     [Fact]
     public void Registers_show_nothing_wrong_in_random_worlds() => TestSeeds.RunBatch(StoreWorlds.Registers, output);
 
+    [Fact]
+    public void A_running_time_that_recovery_has_discarded_ages_no_key() =>
+        Assert.Empty(RandomRegisterWorld.Run(RandomRegisterWorld.OptionsOf(900101)).Violations);
+
     [Theory]
     [InlineData(3)]
     [InlineData(60)]

@@ -4,6 +4,7 @@ using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Expiry;
 using Synod.Registers.Storage;
+using Synod.Simulation.Disk;
 using Synod.Simulation.Registers.Nodes;
 using Synod.Storage.Format;
 
@@ -19,6 +20,9 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
     private readonly ExpiryClock _unusedExpiries = new(0);
     private RegisterCarry _carry;
 
+    /// <summary>Only from the running process. A torn record that recovery has discarded can be ahead of it.</summary>
+    private RegisterCarry _ofProcess;
+
     /// <summary>The highest mark, horizons and configuration.</summary>
     public RegisterCarry Carry => _carry;
 
@@ -29,11 +33,21 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
     public TimeSpan AgeAt(ulong position) => TimeSpan.FromMilliseconds(
         _carry.RunningTime - Math.Min(_carry.RunningTime, _countedSince.GetValueOrDefault(position, ulong.MaxValue)));
 
-    public void Take(RecordHeader header, ReadOnlyMemory<byte> payload)
+    public void Started()
+    {
+        _ofProcess = default;
+        DurableRecords.Follow(machine.Medium, machine.Identity, Take);
+    }
+
+    private void Take(RecordHeader header, ReadOnlyMemory<byte> payload)
     {
         if (header.Kind == RecordKind.Host)
         {
             Check.That(StateRecordCodec.TryApply(payload, table: null, _unusedExpiries, ref _carry));
+            if (machine.Process is { IsRunning: true })
+            {
+                Check.That(StateRecordCodec.TryApply(payload, table: null, _unusedExpiries, ref _ofProcess));
+            }
             TakeAcceptances(header, payload);
         }
         else if (RegisterCarry.TryRead(payload, out var carry))
@@ -117,7 +131,7 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
         _countedSince[position] = Math.Min(since, _countedSince.GetValueOrDefault(position, since));
         if (machine.Process is { IsRunning: true })
         {
-            judge.Counted(machine, proposal, AgeAt(position));
+            judge.Counted(machine, proposal, TimeSpan.FromMilliseconds((long)_ofProcess.RunningTime - (long)since));
         }
     }
 

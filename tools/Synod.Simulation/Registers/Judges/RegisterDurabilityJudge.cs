@@ -7,7 +7,6 @@ using Synod.Registers.Messages;
 using Synod.Registers.Moves;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
-using Synod.Simulation.Disk;
 using Synod.Simulation.Judges;
 using Synod.Simulation.Registers.Nodes;
 using Synod.Storage.Format;
@@ -48,7 +47,7 @@ internal sealed class RegisterDurabilityJudge
 
     public void Started(RegisterMachine machine)
     {
-        DurableRecords.Follow(machine.Medium, machine.Identity, _disks[machine.Index].Take);
+        _disks[machine.Index].Started();
         if (machine.Medium.HasUnsynced(SegmentName.MarkFile))
         {
             _verdicts.Add("durability", $"{machine} runs with a journal mark that a power failure can damage");
