@@ -133,6 +133,9 @@ public sealed class StateMachineNode : IServiceHost
     /// </summary>
     public (ulong Asked, ulong Durable) Records => (_host?.Output.LastRecord ?? 0, _host?.PersistedUpTo ?? 0);
 
+    /// <inheritdoc cref="CommandSender.Numbers"/>
+    internal (ulong Asked, ulong Ended) CommandNumbers => _core?.Commands ?? default;
+
     /// <summary>See <see cref="LogHost.DurableConfiguration"/>. It is null before the start.</summary>
     internal Configuration? DurableConfiguration => _host?.DurableConfiguration;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Engine.Proofs;
 using Synod.Hosting;
 using Synod.KeyValue.Alarms;
 using Synod.Node.Proofs;
@@ -50,9 +51,10 @@ internal sealed class NodeHealth
             var state = NodeState.Of(
                 _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
                 _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null,
-                members => verdict?.Able(members) ?? []);
-            return Content?.FailuresTolerated is { } disks && disks < state.FailuresTolerated
-                ? state with { FailuresTolerated = disks }
+                members => verdict?.Able(members.Where(member => !_proofs.StandingOf(member).IsDrained)) ?? []);
+            var drained = _keys.Membership.List?.Members.Count(member => _proofs.StandingOf(member.Id).IsDrained);
+            return Content?.FailuresTolerated - drained is { } disks && disks < state.FailuresTolerated
+                ? state with { FailuresTolerated = Math.Max(disks, 0) }
                 : state;
         }
     }
@@ -104,12 +106,21 @@ internal sealed class NodeHealth
                 .. reported,
                 .. _proofs.Current is { } verdict ? MissingProofs.Explain(verdict, list, reported) : [],
                 .. Placed is var (store, content) ? StrengthRules.OfShares(list.Members, store, content, Reports) : [],
+                .. from member in list.Members
+                   where _proofs.StandingOf(member.Id).IsDrained
+                   select StrengthRules.OfDrained(member, own.ConvertAll(static report => report.Store)),
             ];
 
             IReadOnlyList<CopyReport>? Reports(MemberEntry member) =>
                 member.Id == _keys.Status.Self ? own : ReportsOf(member.Id);
         }
     }
+
+    public bool IsDrained => _proofs.StandingOf(_keys.Status.Self).IsDrained;
+
+    public int LeaderPriority => _context.Settings.LeaderPriority;
+
+    public bool Leads(StoreName store) => _stores.Find(store)?.Work.Leader == _keys.Status.Self;
 
     /// <summary>The public ids of the other members whose heartbeats arrive.</summary>
     public IEnumerable<ulong> ConnectedMembers => _keys.Members
@@ -154,6 +165,18 @@ internal sealed class NodeHealth
     {
         _context.Machine.Wait(_proofs.RefreshAsync(), _proofs.ShortWaitLeft);
         return this;
+    }
+
+    /// <summary>Whether all stores serve without this node, and without the others that may stop.</summary>
+    public bool CanSpareSelf(MemberVerdict verdict)
+    {
+        var self = _keys.Status.Self;
+        // This node counts as the spare one even if it is faulty, because a faulty member must be able to stop.
+        var state = NodeState.Of(
+            self, _keys.Membership, [.. _stores.Statuses], fault: null,
+            members => [self, .. verdict.Able(members.Where(member => member != self))]);
+        var stopping = verdict.Proofs.Count(proof => proof.MayStop && proof.Member != self);
+        return state.FailuresTolerated > 0 && (Content?.FailuresTolerated ?? int.MaxValue) > stopping;
     }
 
     public void Measure(Meters meters)

@@ -28,10 +28,14 @@ internal sealed class NodeLife : IAsyncDisposable
         Proofs = parts.Add(new NodeProofs(context, stores));
         context.Board.Proofs = Proofs;
         Health = new NodeHealth(context, stores, Proofs);
+        Drains = parts.Add(new Drains(context, new OwnDrain(context, stores, Proofs, Health)));
+        context.Links.Proofs.Standings.Set(
+            context.Directory.Record.Node, new(context.Settings.LeaderPriority, IsDrained: false));
         Checkup = new NodeCheckup(context, stores.Stalls, Health);
         context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
         {
             Proofs.RenewIfSlow();
+            context.Links.Proofs.SendStanding();
             Checkup.LogClocks();
         });
         _backup = new NodeBackup(context, stores, Health);
@@ -42,6 +46,8 @@ internal sealed class NodeLife : IAsyncDisposable
     public HostedStores Stores { get; }
 
     public NodeProofs Proofs { get; }
+
+    public Drains Drains { get; }
 
     public NodeHealth Health { get; }
 
@@ -72,6 +78,7 @@ internal sealed class NodeLife : IAsyncDisposable
         Context.Board.ListChanged += WarnOfFounding;
         Stores.Start();
         Proofs.Start();
+        Drains.Start();
     }
 
     /// <inheritdoc cref="NodeBackup.WriteAsync(Stream, CancellationToken)"/>

@@ -115,6 +115,9 @@ public sealed class RegisterNode : IRegisterNode
     /// <summary>The last record of the journal, and the last durable one. Any thread may sample them.</summary>
     internal (ulong Asked, ulong Durable) Records => (_storage.Records.LastRecord, _storage.Records.PersistedUpTo);
 
+    /// <summary>About how many requests have come and ended. Any thread may sample them.</summary>
+    internal (ulong Asked, ulong Ended) Requests => (_inbox.Ended + (ulong)_inbox.Count, _inbox.Ended);
+
     /// <summary>Null before the start.</summary>
     internal Journal? Journal => _storage.Journal;
 

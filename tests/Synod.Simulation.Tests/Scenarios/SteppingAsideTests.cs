@@ -43,7 +43,7 @@ public sealed class SteppingAsideTests
         Assert.NotEqual(leader, cluster.Leader);
     });
 
-    /// <summary>It has no open slot, so only the lane shows the stall. That is measured every ten seconds.</summary>
+    /// <summary>It has no open slot, so only the follower sees a write wait.</summary>
     [Fact]
     public void An_idle_leader_that_no_forwarded_command_reaches_steps_aside() => Run("keys", async cluster =>
     {
@@ -55,7 +55,7 @@ public sealed class SteppingAsideTests
         }
         var (follower, meter) = (cluster.Follower, cluster.Measure());
         await cluster.Tools.RetryAsync("no write arrives", () => cluster.WriteAsync(follower, 100));
-        Assert.InRange(meter.Seconds(), 6, 18);
+        Assert.InRange(meter.Seconds(), 4, 8);
         Assert.Equal(1, leader.Process!.CountOf(nameof(SlownessLog.SteppingAside)));
     });
 

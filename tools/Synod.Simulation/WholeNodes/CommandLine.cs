@@ -23,6 +23,8 @@ internal sealed record CommandLine(string Name, IReadOnlyList<ClusterMember> Ini
     /// <summary>Not null for an instance that finds its cluster. It then has no initial members.</summary>
     public DiscoveryOptions? Discovery { get; init; }
 
+    public byte LeaderPriority { get; init; }
+
     public NodeSettings ToSettings(NodeMachine machine) => new(
         Name, NodeDisk.DataDirectory, Discovery is null ? InitialCluster : [new ClusterMember(Name, machine.Url)])
     {
@@ -31,6 +33,7 @@ internal sealed record CommandLine(string Name, IReadOnlyList<ClusterMember> Ini
         HeartbeatInterval = TimeSpan.FromMilliseconds(100),
         ElectionTimeout = TimeSpan.FromSeconds(1),
         Discovery = Discovery,
+        LeaderPriority = LeaderPriority,
         ExpectsExistingCluster = IsExisting,
         Compaction = machine.World.Options.Compaction,
         QuotaBytes = machine.World.Options.QuotaBytes,

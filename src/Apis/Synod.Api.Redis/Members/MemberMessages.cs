@@ -39,6 +39,8 @@ internal sealed class MemberMessages(IMemberRelay relay, ByteBudget requests) : 
 
     public RelayView View => relay.View;
 
+    public bool TakesClients => relay.TakesClients;
+
     public static ReadOnlyMemory<byte> Join(IReadOnlyCollection<ReadOnlyMemory<byte>> fields, MemberMessage? kind =
         null)
     {

@@ -164,7 +164,9 @@ internal sealed class ServerInfo(
                 [$"used_memory:{registers.CountedBytes}", $"maxmemory:{MemoryLimit}", $"maxmemory_policy:noeviction"]);
         }
         yield return ("Persistence", [$"loading:0", $"aof_enabled:1"]);
-        yield return ("Replication", [$"role:master", $"connected_slaves:0"]);
+        // A library would remember the role of a replica, and refuse writes after the node has recovered.
+        var role = members.TakesClients ? "master" : "unavailable";
+        yield return ("Replication", [$"role:{role}", $"connected_slaves:0"]);
         yield return ("Cluster", [$"cluster_enabled:0"]);
         if (counts is not null)
         {

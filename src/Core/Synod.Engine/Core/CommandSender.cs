@@ -38,6 +38,10 @@ internal sealed class CommandSender(
     /// <summary>The number of commands that wait or are in progress.</summary>
     public int Count => _unnumbered.Count + _outstanding.Count;
 
+    /// <summary>How many commands have come and ended in this session. Other threads get an estimate.</summary>
+    public (ulong Asked, ulong Ended) Numbers =>
+        (_outstanding.Next - 1 + (ulong)_unnumbered.Count, _outstanding.First - 1);
+
     /// <summary>The bytes of these commands.</summary>
     public long Bytes => _unnumberedBytes + _outstanding.Bytes;
 

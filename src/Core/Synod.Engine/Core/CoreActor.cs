@@ -53,7 +53,7 @@ internal sealed class CoreActor
         _divergence = new DivergenceExchange(
             node.Options, host.Configuration, node.Queues.EffectSums, node.Peers, host.ChosenUpTo);
         _requests = new ClientRequests(node, host, _feed, _disks);
-        _peers = new PeerInput(node, host, membership, _requests, snapshots, _values, _disks, _divergence, _stalls);
+        _peers = new PeerInput(node, host, membership, _requests, snapshots, _values, _disks, _divergence);
     }
 
     /// <summary>Why the node must stop, or null.</summary>
@@ -76,6 +76,9 @@ internal sealed class CoreActor
 
     /// <summary>The number of requests in progress.</summary>
     public int Waiting => _requests.Count;
+
+    /// <inheritdoc cref="CommandSender.Numbers"/>
+    public (ulong Asked, ulong Ended) Commands => _requests.Commands.Numbers;
 
     /// <summary>Commands that ended without a known outcome.</summary>
     public long CommandsGivenUp => _requests.Commands.GivenUp;

@@ -13,7 +13,7 @@ namespace Synod.Engine.Core;
 /// <summary>Passes each event of the links to the part of the core actor that it concerns.</summary>
 internal sealed class PeerInput(
     NodeContext node, LogHost host, MembershipExchange membership, ClientRequests requests, SnapshotExchange snapshots,
-    ValueExchange values, DiskSpaceExchange disks, DivergenceExchange divergence, OwnStalls stalls)
+    ValueExchange values, DiskSpaceExchange disks, DivergenceExchange divergence)
 {
     private const int EventsPerTurn = 512;
 
@@ -41,7 +41,6 @@ internal sealed class PeerInput(
         switch (e.Kind)
         {
             case PeerEventKind.LinkUp:
-                stalls.LinkChanged(e);
                 membership.LinkUp(now, e);
                 if (membership.Admits(e))
                 {
@@ -56,7 +55,6 @@ internal sealed class PeerInput(
                 }
                 break;
             case PeerEventKind.LinkDown:
-                stalls.LinkChanged(e);
                 if (e.Lane == PeerLane.Control)
                 {
                     host.LinkDown(now, e.From);

@@ -4,8 +4,8 @@ using Synod.Paxos;
 namespace Synod.Engine.Core;
 
 /// <summary>
-/// Decides whether this node may be elected, and when it asks another member to lead because of its
-/// <see cref="Stall"/>. It affects only liveness. See docs/decisions/0090.
+/// Decides whether this node may be elected, and when it asks another member to lead: because of its
+/// <see cref="Stall"/>, or for the <see cref="WantedLeader"/>. It affects only liveness. See docs/decisions/0090.
 /// </summary>
 internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stalls)
 {
@@ -33,13 +33,18 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     private Instant _lookAt;
     private Instant _leaderSeenAt;
     private (Instant At, int Place, int Times) _asked;
+    private Ballot _askedUnder;
+
+    /// <summary>Null without a whole node.</summary>
+    private WantedLeader? _wanted;
 
     /// <summary>
-    /// Whether this node may be elected. After a stall it leaves the first attempt to the others. It does not refuse
-    /// for longer, because all members can have had that stall.
+    /// Whether this node may be elected. After a stall, or beside a better voter, it leaves the first attempt to the
+    /// others. It does not refuse for longer, because they may all be unable.
     /// </summary>
-    public bool IsElectable(Instant now) => stalls.Current is Stall.None or Stall.Links
-        && !(IsDoubted(now, _self) && host.Leader == NodeId.None && now - _leaderSeenAt < _timeout / 2);
+    public bool IsElectable(Instant now) => stalls.Current == Stall.None
+        && !(host.Leader == NodeId.None && now - _leaderSeenAt < _timeout / 2
+            && (IsDoubted(now, _self) || _wanted?.IsSecondChoice(now) == true));
 
     /// <summary>One turn. It needs no timer, because the core has a turn at every heartbeat.</summary>
     public void Turn(Instant now)
@@ -51,9 +56,34 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
         _lookAt = now + (_heartbeat / 2);
         stalls.Look(now);
         Remember(now);
-        if (host.IsLeading && _stall.Wait >= Patience(now) && now - _asked.At >= _timeout && CanOthersElect(now))
+        if ((node.Members.Followed ?? node.Members).Proofs is { } proofs)
         {
-            AskNextVoter(now);
+            _wanted ??= new WantedLeader(node, host, proofs);
+            _wanted.Look(now);
+        }
+        if (host.IsLeading && now - _asked.At >= _timeout)
+        {
+            AskIfNeeded(now);
+        }
+    }
+
+    private void AskIfNeeded(Instant now)
+    {
+        var patience = Patience(now);
+        if (_stall.Wait >= patience && CanOthersElect(now))
+        {
+            StepAside(now, Successors(now), Describe(stalls.Current));
+        }
+        else if (_wanted?.ShouldStepAside(now, patience) == true)
+        {
+            StepAside(now, _wanted.Better(now, Successors(now)), _wanted.LacksLinks(now)
+                ? "its lines to other members pass no long message in time; check their speed and their MTU"
+                : Describe(Stall.Disk));
+        }
+        else if (_wanted?.ShouldYield(now) == true)
+        {
+            _wanted.WaitAgain(now);
+            AskFirst(now, _wanted.Preferred(now, Successors(now)));
         }
     }
 
@@ -95,7 +125,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     /// </summary>
     private TimeSpan Patience(Instant now)
     {
-        var areDisksSlow = now < _choicesSlowUntil && stalls.Current != Stall.Links;
+        var areDisksSlow = now < _choicesSlowUntil && _wanted?.LacksLinks(now) != true;
         return _timeout / 2 * (1 << (areDisksSlow ? DoublingsMax : Math.Min(TimesAsked(now), DoublingsMax)));
     }
 
@@ -104,7 +134,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     /// <summary>A successor without a quorum of promises would end this leadership, and begin none.</summary>
     private bool CanOthersElect(Instant now)
     {
-        var canPromise = stalls.Current != Stall.Links && !stalls.HasDiskWaited(now, _timeout / 2);
+        var canPromise = !stalls.HasDiskWaited(now, _timeout / 2);
         var (voters, promising) = (host.Configuration.Voters, MemberSet.Empty);
         for (var place = 0; place < voters.Count; place++)
         {
@@ -116,27 +146,45 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
         return host.Configuration.Quorums.IsPhase1Quorum(promising);
     }
 
-    /// <summary>Asks one voter after the other, because one can fail to campaign.</summary>
-    private void AskNextVoter(Instant now)
+    /// <summary>Equal voters take turns, and one that has failed to campaign comes last.</summary>
+    private IEnumerable<NodeId> Successors(Instant now)
     {
         var voters = host.Configuration.Voters;
-        for (var step = 1; step <= voters.Count; step++)
+        var inTurn = Enumerable.Range(_asked.Place + 1, voters.Count).Select(at => voters[at % voters.Count]).ToList();
+        return node.Members.BestFirst(now, host.Configuration, inTurn.Where(voter => !IsDoubted(now, voter)))
+            .OrderBy(voter => voter == inTurn[^1] && _askedUnder == host.LeaderBallot);
+    }
+
+    private void StepAside(Instant now, IEnumerable<NodeId> successors, string why)
+    {
+        var successor = AskFirst(now, successors);
+        if (successor != NodeId.None)
         {
-            var place = (_asked.Place + step) % voters.Count;
-            if (!IsDoubted(now, voters[place]) && host.TryTransferLeadership(now, voters[place]))
+            _asked.Times++;
+            _doubtedUntil[_self] = now + (_timeout * RememberedTimeouts);
+            node.Observer.SteppingAside(successor, why);
+        }
+    }
+
+    /// <returns>The first voter that could lead now, or none.</returns>
+    private NodeId AskFirst(Instant now, IEnumerable<NodeId> successors)
+    {
+        foreach (var voter in successors)
+        {
+            if (host.TryTransferLeadership(now, voter))
             {
-                _asked = (now, place, TimesAsked(now) + 1);
-                node.Observer.SteppingAside(voters[place], Describe(stalls.Current));
-                return;
+                _asked = (now, host.Configuration.PlaceOf(voter), TimesAsked(now));
+                _askedUnder = host.LeaderBallot;
+                return voter;
             }
         }
+        return NodeId.None;
     }
 
     private static string Describe(Stall stall) => stall switch
     {
         Stall.Disk => "its disk does not finish a write; check the disk and its free space",
         Stall.Apply => "its apply thread is blocked or far behind; check the disk, and the load of the machine",
-        Stall.Value => "a command waits for a damaged value; replace the disk soon",
-        _ => "its data connections to a majority deliver nothing; check the network",
+        _ => "a command waits for a damaged value; replace the disk soon",
     };
 }

@@ -56,8 +56,7 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
             return Incomplete("waits for the other members to admit and fill this copy");
         }
         var hasRead = Volatile.Read(ref _readAtRecord) <= node.Records.Durable;
-        // An election follows each change of members.
-        if (status.IsStalled || (status.Leader == NodeId.None && !(hasRead && board.BeforeChange is not null)))
+        if (status.IsStalled || (status.Leader == NodeId.None && !(hasRead && ExpectsLeader())))
         {
             return new StoreStatus(
                 store, hasRead ? StoreCondition.Unavailable : StoreCondition.Incomplete,
@@ -74,6 +73,18 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
                 ? Incomplete("has no vote yet")
             : CountsRemovedVoter(board) ? Incomplete("still counts the vote of a removed member that is down")
             : new StoreStatus(store, StoreCondition.Ready);
+    }
+
+    /// <summary>
+    /// An election follows each change of members, and each leader that steps aside. Otherwise an overload would make
+    /// all members unready at the same time.
+    /// </summary>
+    private bool ExpectsLeader()
+    {
+        var voters = node.Configuration.Voters;
+        var heard = voters.Where(each => each == node.Status.Self || node.LastHeartbeatOf(each) is not null).ToList();
+        return node.Membership.BeforeChange is not null
+            || (heard.Contains(node.Membership.RecentLeader) && heard.Count > voters.Count / 2);
     }
 
     /// <summary>

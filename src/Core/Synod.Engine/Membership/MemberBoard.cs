@@ -17,6 +17,7 @@ public sealed class MemberBoard
     private volatile MemberBoard[] _groups = [];
     private volatile StoreCatalogue _catalogue = StoreCatalogue.Empty;
     private volatile StoreStatus[] _ownStores = [];
+    private volatile uint _recentLeader;
     private volatile bool _isStopping;
     private volatile bool _wantsValueFormat;
     private volatile bool _awaitsValueFormat;
@@ -163,6 +164,13 @@ public sealed class MemberBoard
     /// <summary>In group 0 of a whole node: the host sets it before the first turn. Otherwise null.</summary>
     internal IProofSource? Proofs { get; set; }
 
+    /// <summary>In a whole node: the leader, or for the time of an election the last one. Otherwise none.</summary>
+    internal Paxos.NodeId RecentLeader
+    {
+        get => new(_recentLeader);
+        set => _recentLeader = value.Number;
+    }
+
     internal bool IsStopping => _isStopping;
 
     /// <summary>In group 0: the voters that stop with their votes. No log counts on them.</summary>
@@ -208,6 +216,18 @@ public sealed class MemberBoard
 
     /// <summary>There is a new verdict, for which a change of members may wait.</summary>
     internal void ProofsArrived() => _wakeCore();
+
+    internal Ranking RankingAt(Paxos.Instant now, Paxos.Configuration voters) => new(
+        (Followed ?? this).Proofs?.Last is { } verdict && verdict.HoldsAt(now) ? verdict : null, voters.Voters, Group);
+
+    /// <summary>Sorts possible leaders of this log, the best first. Equal ones keep their order.</summary>
+    internal IEnumerable<Paxos.NodeId> BestFirst(
+        Paxos.Instant now, Paxos.Configuration voters, IEnumerable<Paxos.NodeId> candidates)
+    {
+        var ranking = RankingAt(now, voters);
+        var proofs = (Followed ?? this).Proofs;
+        return candidates.OrderByDescending(each => ranking.Of(each, proofs?.StandingOf(each) ?? default));
+    }
 
     /// <summary>In group 0: forgets a removed group, because changes of members would wait for it.</summary>
     internal void Forget(uint group) => _groups = [.. _groups.Where(other => other.Group != group)];

@@ -8,6 +8,9 @@ internal interface IProofSource
     /// <summary>The last verdict, however old it is; null before the first one.</summary>
     MemberVerdict? Last { get; }
 
+    /// <summary>The default for a member that has told none.</summary>
+    Standing StandingOf(NodeId member);
+
     /// <summary>Causes a new verdict.</summary>
     /// <param name="learner">A member that it must cover beside the voters, or none.</param>
     void Ask(NodeId learner = default);

@@ -24,6 +24,9 @@ internal sealed record MemberVerdict(
     /// <summary>The voters that this node does not hear, although a peer does. They are not down.</summary>
     public IReadOnlyList<NodeId> HeardByOthers { get; init; } = [];
 
+    /// <summary>The members that have just reported that the writes of their clients wait, by store.</summary>
+    public IReadOnlyList<(NodeId Member, uint Store)> Waiting { get; init; } = [];
+
     public bool HoldsAt(Instant now) => now - AskedAt < HoldsFor;
 
     /// <summary>Returns null for a member that this node does not hear.</summary>
@@ -73,12 +76,13 @@ internal sealed record MemberVerdict(
     public bool CanRemove(NodeId member, IReadOnlyList<NodeId> remaining)
     {
         var isDown = Of(member) is null && !HeardByOthers.Contains(member);
+        var staying = this with { Proofs = [.. Proofs.Where(static proof => !proof.MayStop)] };
         return isDown || Stores.All(store => CopyOf(member, store) switch
         {
             { Runs: false } => true,
             // Otherwise members with full disks could not be replaced by larger ones.
-            { IsDiskFull: true } => HasMajority(remaining, store, static copy => copy.IsComplete && copy.Works),
-            _ => HasMajority(remaining, store, static copy => copy.IsComplete && copy.TakesWrites),
+            { IsDiskFull: true } => staying.HasMajority(remaining, store, static copy => copy.IsComplete && copy.Works),
+            _ => staying.HasMajority(remaining, store, static copy => copy.IsComplete && copy.TakesWrites),
         });
     }
 
@@ -96,13 +100,13 @@ internal sealed record MemberVerdict(
         int MissingFrom(NodeId sender) => linked.Count(receiver => !carries(sender, receiver));
     }
 
-    private bool CarriesQuickly(NodeId from, NodeId to) =>
+    public bool CarriesQuickly(NodeId from, NodeId to) =>
         Carries(from, to) && Of(to)?.Links.Any(link => link.From == from && link.IsSlow) != true;
 
     private CopyProof? CopyOf(NodeId member, StoreName store) => Of(member)?.Of(store);
 
     private bool IsQuick(NodeId member, StoreName store) =>
-        CopyOf(member, store) is { TakesWrites: true, IsSlow: false };
+        CopyOf(member, store) is { TakesWrites: true, IsSlow: false } && !Of(member)!.MayStop;
 
     private bool HasMajority(IReadOnlyList<NodeId> voters, StoreName store, Func<CopyProof, bool> counts) =>
         Linked(voters.Where(voter => CopyOf(voter, store) is { } copy && counts(copy))).Count > voters.Count / 2;

@@ -75,6 +75,9 @@ internal sealed record Proof(NodeId Member, IReadOnlyList<CopyProof> Copies, IRe
     /// </summary>
     public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Whether it is drained, or tries to be, at the time of its answer.</summary>
+    public bool MayStop { get; init; }
+
     public CopyProof? Of(StoreName store) => Copies.FirstOrDefault(copy => copy.Store == store.Number);
 
     public LinkResult? From(NodeId peer) => Links.FirstOrDefault(link => link.From == peer)?.Result;

@@ -8,6 +8,12 @@ internal static partial class SlownessLog
     [LoggerMessage(LogLevel.Warning, "this leader cannot serve, and asks {Successor} to lead: {Why}")]
     public static partial void SteppingAside(this ILogger log, string successor, string why);
 
+    [LoggerMessage(LogLevel.Information, "this member is being drained, and leaves its leaderships to the others")]
+    public static partial void DrainBegun(this ILogger log);
+
+    [LoggerMessage(LogLevel.Information, "this member is no longer drained")]
+    public static partial void DrainEnded(this ILogger log);
+
     [LoggerMessage(
         LogLevel.Error,
         "the disk hangs: the journal of the store {Store} has not finished a write for {Seconds:f0} s, so this node "

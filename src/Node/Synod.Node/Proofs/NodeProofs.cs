@@ -29,6 +29,7 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
     private readonly Machine _machine = context.Machine;
     private readonly ProofLinks _links = context.Links.Proofs;
     private readonly OwnProof _own = new(context, stores);
+    private readonly TrafficWatch _traffic = new(context, stores);
     private readonly Loops _loops = new(context.Machine, e => context.Fault.ThreadFailed("proofs", e));
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Instant> _learnersUntil = [];
@@ -66,7 +67,10 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
             _isRunning = true;
         }
         _loops.Start(RunAsync);
+        _loops.Repeat(context.Settings.HeartbeatInterval, () => _traffic.Look(this));
     }
+
+    public Standing StandingOf(NodeId member) => _links.Standings.Of(member);
 
     public void Ask(NodeId learner = default)
     {
@@ -197,7 +201,7 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
         if (_survey?.Turn(now, MembersAt(now)) is { } verdict)
         {
             _survey = null;
-            _last = verdict;
+            _last = verdict with { Waiting = _traffic.WaitingAt(now) };
             context.Board.ProofsArrived();
             EndWait();
         }

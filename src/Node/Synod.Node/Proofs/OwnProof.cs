@@ -82,7 +82,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
-        return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links);
+        return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
 
         // A store or a peer can have started since the question.
         bool IsProved(Probe probe) => probe.IsProved && question.Probes.Contains(probe);

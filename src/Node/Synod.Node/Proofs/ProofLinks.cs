@@ -26,6 +26,8 @@ internal sealed class ProofLinks
         _links = links;
         _self = self;
         Inbox = new Mailbox<(NodeId, ProofPacket)>(PacketsMax, HasWork.Set);
+        DrainInbox = new Mailbox<(NodeId, ProofPacket)>(PacketsMax, HasDrainWork.Set);
+        Standings = new Standings(self);
     }
 
     private sealed record AwaitedProbe(ulong Number, TaskCompletionSource<bool> Arrived);
@@ -34,6 +36,15 @@ internal sealed class ProofLinks
 
     /// <summary>The questions and answers that have arrived.</summary>
     public Mailbox<(NodeId From, ProofPacket Packet)> Inbox { get; }
+
+    public Signal HasDrainWork { get; } = new();
+
+    public Mailbox<(NodeId From, ProofPacket Packet)> DrainInbox { get; }
+
+    /// <summary>When each member has last sent a <see cref="WaitNotice"/>. The reader removes old entries.</summary>
+    public ConcurrentDictionary<(NodeId Member, uint Store), Instant> Waits { get; } = new();
+
+    public Standings Standings { get; }
 
     /// <summary>Whether a peer runs the last release, which knows no proofs.</summary>
     public bool IsOlder(NodeId peer) =>
@@ -44,11 +55,32 @@ internal sealed class ProofLinks
     {
         if (to == _self)
         {
-            Inbox.TryPost((_self, packet));
+            Deliver(_self, packet);
         }
         else
         {
             _links.TrySend(to, PeerLane.Control, packet.Write().Span);
+        }
+    }
+
+    /// <summary>Sends a packet unless the member is not connected, or could not read it.</summary>
+    public void SendIfKnown(NodeId to, ProofPacket packet)
+    {
+        if (to == _self || (_levels.ContainsKey((to, PeerLane.Control)) && !IsOlder(to)))
+        {
+            Send(to, packet);
+        }
+    }
+
+    /// <summary>Tells the peers this node's standing. Call it regularly, because a packet can be lost.</summary>
+    public void SendStanding()
+    {
+        if (Standings.Notice is { } notice)
+        {
+            foreach (var peer in _levels.Keys.Select(static lane => lane.Peer).Distinct().Order())
+            {
+                SendIfKnown(peer, notice);
+            }
         }
     }
 
@@ -85,7 +117,7 @@ internal sealed class ProofLinks
         }
         else if (packet is not LaneProbe)
         {
-            Inbox.TryPost((e.From, packet));
+            Deliver(e.From, packet);
         }
         else if (_awaited.TryGetValue((e.From, e.Lane), out var awaited) && awaited.Number == packet.Number)
         {
@@ -94,8 +126,29 @@ internal sealed class ProofLinks
         return true;
     }
 
+    private void Deliver(NodeId from, ProofPacket packet)
+    {
+        if (packet is StandingNotice notice)
+        {
+            Standings.Set(from, notice.Standing);
+        }
+        else if (packet is WaitNotice wait)
+        {
+            Waits[(from, wait.Store)] = _machine.Now;
+        }
+        else
+        {
+            var inbox = packet is DrainRequest or DrainAnswer ? DrainInbox : Inbox;
+            inbox.TryPost((from, packet));
+        }
+    }
+
     private void Follow(in PeerEvent e)
     {
+        if (e.Lane == PeerLane.Control)
+        {
+            Standings.Forget(e.From);
+        }
         if (e.Kind == PeerEventKind.LinkUp)
         {
             _levels[(e.From, e.Lane)] = e.FeatureLevel;

@@ -23,6 +23,16 @@ internal sealed record LaneProbe(ulong Number) : ProofPacket(Number)
     public const int Bytes = 16 << 10;
 }
 
+/// <summary>Writes of the sender wait. Each voter then gets a verdict, because any can lead their store.</summary>
+internal sealed record WaitNotice(uint Store) : ProofPacket(0);
+
+internal sealed record StandingNotice(Standing Standing) : ProofPacket(0);
+
+/// <summary>Asks a member to begin or end its drain. It is repeated until the answer comes.</summary>
+internal sealed record DrainRequest(ulong Number, bool IsUndo) : ProofPacket(Number);
+
+internal sealed record DrainAnswer(ulong Number, DrainResult Result) : ProofPacket(Number);
+
 /// <summary>A message about proofs. All but the <see cref="LaneProbe"/> use the control lane.</summary>
 /// <param name="Number">A random number that the answer repeats, so that no late answer counts.</param>
 internal abstract record ProofPacket(ulong Number)
@@ -33,6 +43,10 @@ internal abstract record ProofPacket(ulong Number)
         Answer = 2,
         Request = 3,
         Probe = 4,
+        Wait = 5,
+        Standing = 6,
+        DrainRequest = 7,
+        DrainAnswer = 8,
     }
 
     /// <summary>Returns null if the bytes are another packet, or malformed.</summary>
@@ -50,6 +64,10 @@ internal abstract record ProofPacket(ulong Number)
             Kind.Answer => new ProofAnswer(number, ReadProof(from, ref r)),
             Kind.Request => new LaneRequest(number, r.Flag() ? PeerLane.Bulk : PeerLane.Data),
             Kind.Probe => new LaneProbe(number),
+            Kind.Wait => new WaitNotice(r.U8()),
+            Kind.Standing => new StandingNotice(new Standing(r.U8(), r.Flag())),
+            Kind.DrainRequest => new DrainRequest(number, r.Flag()),
+            Kind.DrainAnswer => new DrainAnswer(number, (DrainResult)r.U8()),
             _ => null,
         };
         if (packet is LaneProbe)
@@ -77,6 +95,23 @@ internal abstract record ProofPacket(ulong Number)
             case LaneRequest request:
                 writer.U8((byte)Kind.Request);
                 writer.Flag(request.Lane == PeerLane.Bulk);
+                break;
+            case WaitNotice wait:
+                writer.U8((byte)Kind.Wait);
+                writer.U8(checked((byte)wait.Store));
+                break;
+            case StandingNotice notice:
+                writer.U8((byte)Kind.Standing);
+                writer.U8(notice.Standing.Priority);
+                writer.Flag(notice.Standing.IsDrained);
+                break;
+            case DrainRequest request:
+                writer.U8((byte)Kind.DrainRequest);
+                writer.Flag(request.IsUndo);
+                break;
+            case DrainAnswer answer:
+                writer.U8((byte)Kind.DrainAnswer);
+                writer.U8((byte)answer.Result);
                 break;
             default:
                 writer.U8((byte)Kind.Probe);
@@ -123,6 +158,7 @@ internal abstract record ProofPacket(ulong Number)
             writer.U8((byte)link.Result);
             writer.Flag(link.IsSlow);
         }
+        writer.Flag(proof.MayStop);
     }
 
     private static Proof ReadProof(NodeId member, ref ByteReader r)
@@ -141,7 +177,7 @@ internal abstract record ProofPacket(ulong Number)
         {
             links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8()) { IsSlow = r.Flag() });
         }
-        return new Proof(member, copies, links);
+        return new Proof(member, copies, links) { MayStop = r.Flag() };
     }
 
     /// <summary>A tunnel could compress zeros into one short packet.</summary>

@@ -23,6 +23,8 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
 
     public required TimeSpan HeartbeatInterval { get; init; }
 
+    public byte LeaderPriority { get; init; }
+
     public required TimeSpan ElectionTimeout { get; init; }
 
     public IReadOnlyList<NodeUrl> AdvertiseClientUrls { get; init; } = [];

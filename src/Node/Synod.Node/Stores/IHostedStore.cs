@@ -1,4 +1,5 @@
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Proofs;
 using Synod.Node.Backup;
 using Synod.Node.Proofs;
 
@@ -29,6 +30,11 @@ internal interface IHostedStore : IAsyncDisposable
 
     /// <summary>The member list has changed. It must not block.</summary>
     void Wake()
+    {
+    }
+
+    /// <summary>Lets a store without a leader act on the verdicts, once in a heartbeat interval.</summary>
+    void Follow(IProofSource proofs)
     {
     }
 

@@ -1,4 +1,5 @@
 using Synod.Engine;
+using Synod.Paxos;
 
 namespace Synod.Node.Stores;
 
@@ -9,11 +10,21 @@ namespace Synod.Node.Stores;
 internal readonly record struct StoreWork(
     (ulong Asked, ulong Durable) Records, bool HasError, bool IsApplyStalled = false)
 {
+    /// <summary>The requests of this node's clients, where another leader or master could serve them.</summary>
+    public (ulong Asked, ulong Ended) Requests { get; init; }
+
+    /// <summary>Null for a store without a running log.</summary>
+    public NodeId? Leader { get; init; }
+
     public static StoreWork Of(StateMachineNode log)
     {
         var status = log.Status;
         return status.Fault is null
             ? new(log.Records, HasError: status.NoSpace is not null, status.IsApplyStalled)
+            {
+                Requests = log.CommandNumbers,
+                Leader = status.Leader,
+            }
             : new(log.Records, HasError: true);
     }
 }

@@ -68,6 +68,10 @@ internal static class StrengthRules
         from weakness in OfMember(member, [store], reports, "run synod member remove")
         select weakness;
 
+    public static Weakness OfDrained(MemberEntry member, IReadOnlyList<string> stores) => new(
+        stores, member.ToString(), "drained", "the member is drained, so it can stop at any moment",
+        "Restart it, or run synod member drain with --undo.");
+
     private static bool HasNoLeader(string store, IEnumerable<CopyReport> reports)
     {
         var conditions = reports.Where(each => each.Store == store).Select(static each => each.Condition).ToList();

@@ -16,6 +16,9 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
     /// <summary>The requests in progress.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>About how many requests have ended. Threads can overwrite each other's count.</summary>
+    public ulong Ended { get; private set; }
+
     /// <summary>The bytes of their keys and changes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
@@ -128,6 +131,7 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
         if (request.IsOfClient)
         {
             Leave(SizeOf(request));
+            Ended++;
         }
     }
 

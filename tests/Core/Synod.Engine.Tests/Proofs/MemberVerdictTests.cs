@@ -32,6 +32,16 @@ public sealed class MemberVerdictTests
     }
 
     [Fact]
+    public void A_removal_does_not_count_on_a_drained_member()
+    {
+        var sound = Of(Sound, Sound, Sound);
+        var verdict = sound with { Proofs = [sound.Proofs[0] with { MayStop = true }, .. sound.Proofs.Skip(1)] };
+
+        Assert.False(verdict.CanRemove(new(2), Ids(1, 3)));
+        Assert.True(verdict.CanRemove(new(1), Ids(2, 3)));
+    }
+
+    [Fact]
     public void One_missing_link_costs_its_receiver() =>
         Assert.Equal(Ids(1, 2), Cut(Of(Sound, Sound, Sound), (2, 3)).Able(Ids(1, 2, 3)));
 

@@ -22,7 +22,8 @@ internal static class LeadershipTransfer
             }
             if (!others.Contains(asked))
             {
-                node.TransferLeadership(asked = others[0]);
+                asked = node.Membership.BestFirst(machine.Now, node.Configuration, others).First();
+                node.TransferLeadership(asked);
             }
             await machine.DelayAsync(PollInterval);
         }

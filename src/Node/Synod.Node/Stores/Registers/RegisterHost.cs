@@ -61,7 +61,10 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     public StoreStatus Status => Copy.Check(_turns.IsFaulted, Node.Counters.CatchUps, Node.Counters.CaughtUp);
 
     /// <inheritdoc/>
-    public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted);
+    public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted)
+    {
+        Requests = HasClients ? Node.Requests : default,
+    };
 
     /// <inheritdoc/>
     public IReadOnlyList<StoreProbe> Probes { get; }
@@ -105,6 +108,9 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
 
     /// <inheritdoc/>
     public void Wake() => _core.Wake();
+
+    /// <inheritdoc/>
+    public void Follow(IProofSource proofs) => _relay?.Clients.Look(_machine.Now, proofs);
 
     /// <inheritdoc/>
     public void Start()

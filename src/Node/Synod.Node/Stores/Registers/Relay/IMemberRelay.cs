@@ -12,6 +12,9 @@ public interface IMemberRelay
     /// <summary>The members as this node sees them now.</summary>
     RelayView View { get; }
 
+    /// <summary>Whether a load balancer should send clients of the registers to this node.</summary>
+    bool TakesClients => true;
+
     /// <summary>Sets the object that takes the messages. Without one, this node answers each with no bytes.</summary>
     /// <param name="receiver">The receiver.</param>
     /// <param name="note">A short text that the other members show in <see cref="RelayMember.Note"/>.</param>
@@ -64,7 +67,9 @@ public sealed record RelayResult(bool WasSent, bool HasMajority, IReadOnlyList<R
 
 /// <summary>A member that answers.</summary>
 /// <param name="Id">Its number.</param>
-/// <param name="IsServing">Whether its registers serve, and it reaches a majority of the voters.</param>
+/// <param name="IsServing">
+/// Whether its registers serve, it reaches a majority of the voters, and it does not leave its clients to others.
+/// </param>
 /// <param name="Note">Its text from <see cref="IMemberRelay.Attach"/>; empty without a receiver.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RelayMember(NodeId Id, bool IsServing, string Note);

@@ -15,7 +15,10 @@ namespace Synod.Node.Stores.Registers.Relay;
 /// <param name="Wake">Causes a turn.</param>
 internal sealed record RelayEnvironment(
     NodeId Self, ulong Run, TimeSpan ElectionTimeout, Func<IReadOnlyList<NodeId>> Voters, Func<NodeId, bool> IsMember,
-    Func<bool> IsServing, Action Wake);
+    Func<bool> IsServing, Action Wake)
+{
+    public Func<ClientAdvice> Advice { get; init; } = static () => ClientAdvice.Use;
+}
 
 /// <summary>
 /// The actor behind <see cref="IMemberRelay"/>. Each process numbers its tracked messages, and each status repeats the
@@ -49,6 +52,9 @@ internal sealed class MemberRelay : IMemberRelay
     }
 
     public RelayView View => _view;
+
+    public bool TakesClients => _host.IsServing() && _host.Advice() != ClientAdvice.CutOff
+        && !(_host.Advice() == ClientAdvice.Leave && (!_view.HasMajority || _view.Members.Any(CanTakeOver)));
 
     public void Attach(IRelayReceiver receiver, string note)
     {
@@ -103,6 +109,10 @@ internal sealed class MemberRelay : IMemberRelay
         _calls.Close();
         _receiver?.Missed();
     }
+
+    /// <summary>A member without a note has no port for clients.</summary>
+    private bool CanTakeOver(RelayMember member) =>
+        member.Id != _host.Self && member is { IsServing: true, Note.Length: > 0 };
 
     private bool IsMajority(IEnumerable<NodeId> members) => 2 * members.Count(_voters.Contains) > _voters.Count;
 
@@ -187,10 +197,11 @@ internal sealed class MemberRelay : IMemberRelay
     {
         var (before, heard) = (_view, _peers.FindAll(static peer => peer.Status is not null));
         var hasMajority = IsMajorityWith(heard.Contains);
-        var isServing = _host.IsServing() && hasMajority;
-        var members =
-            heard.Select(static peer => new RelayMember(peer.Id, peer.Status!.Value.IsServing, peer.Status.Value.Note))
-            .Append(new RelayMember(_host.Self, isServing, _note));
+        var members = heard.ConvertAll(
+            static peer => new RelayMember(peer.Id, peer.Status!.Value.IsServing, peer.Status.Value.Note));
+        var isServing = _host.IsServing() && hasMajority && _host.Advice() != ClientAdvice.CutOff
+            && (_host.Advice() == ClientAdvice.Use || !members.Exists(CanTakeOver));
+        members.Add(new RelayMember(_host.Self, isServing, _note));
         _view = new RelayView(
             _host.Self, [.. members.OrderBy(static member => member.Id)], _voters.Count, hasMajority,
             HasOlderMember: false);

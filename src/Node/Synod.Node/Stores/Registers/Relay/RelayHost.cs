@@ -19,6 +19,7 @@ internal sealed class RelayHost : IDisposable
     public RelayHost(StoreContext context, IPeers links, Func<bool> isServing)
     {
         var board = context.Board;
+        Clients = new ClientService(context);
         _thread = context.Machine.CreateActor("relay", now => Relay!.Turn(now), context.Fault.ActorFailed);
         Links = new RelayLinks(
             links, _thread.Wake,
@@ -27,9 +28,14 @@ internal sealed class RelayHost : IDisposable
             new RelayEnvironment(
                 context.Directory.Record.Node, context.Machine.NextRandom(),
                 context.Settings.ElectionTimeout, () => board.List?.Voters.Voters ?? [],
-                node => board.List?.Find(node) is not null, isServing, _thread.Wake),
+                node => board.List?.Find(node) is not null, isServing, _thread.Wake)
+            {
+                Advice = () => Clients.Advice,
+            },
             Links);
     }
+
+    public ClientService Clients { get; }
 
     public RelayLinks Links { get; }
 

@@ -1,0 +1,47 @@
+using Synod.Paxos;
+
+namespace Synod.Engine.Proofs;
+
+/// <summary>Measures for how long all verdicts have shown a <see cref="Handicap"/> of this node in one store.</summary>
+internal sealed class HandicapWatch
+{
+    /// <summary>It is longer than one probe, so a single late one causes no action.</summary>
+    public static readonly TimeSpan ConfirmedAfter = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan PauseBeforeConfirmed = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+
+    /// <summary>Verdicts that are further apart say nothing about the time between them.</summary>
+    private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(8);
+
+    private Instant _since;
+    private Instant _faultSince;
+
+    public MemberVerdict? Verdict { get; private set; }
+
+    public Handicap Current { get; private set; }
+
+    public void Take(MemberVerdict verdict, Handicap handicap)
+    {
+        if (!IsRecent(verdict.AskedAt))
+        {
+            _since = verdict.AskedAt;
+        }
+        if (!IsRecent(verdict.AskedAt) || Current != Handicap.Fault)
+        {
+            _faultSince = verdict.AskedAt;
+        }
+        Verdict = verdict;
+        Current = handicap;
+    }
+
+    public bool IsRecent(Instant now) => Current != Handicap.None && now - Verdict!.AskedAt < GapMax;
+
+    public bool HasLasted(TimeSpan time) => Current != Handicap.None && Verdict!.AskedAt - _since >= time;
+
+    public bool HasFaultLasted(TimeSpan time) => Current == Handicap.Fault && Verdict!.AskedAt - _faultSince >= time;
+
+    /// <summary>Whether a further verdict is due, to confirm the handicap or to show its end.</summary>
+    public bool NeedsVerdict(Instant now) => Current != Handicap.None
+        && now - Verdict!.DecidedAt >= (HasLasted(ConfirmedAfter) ? Pause : PauseBeforeConfirmed);
+}

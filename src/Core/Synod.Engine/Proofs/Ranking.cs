@@ -1,0 +1,77 @@
+using Synod.Paxos;
+
+namespace Synod.Engine.Proofs;
+
+/// <summary>Why another member can serve a store better.</summary>
+internal enum Handicap
+{
+    None,
+
+    /// <summary>Writes wait behind a queue on its lines. The same load may fill the lines of any member.</summary>
+    Backlog,
+
+    /// <summary>A step of its own is missing, or its links to a majority deliver nothing.</summary>
+    Fault,
+}
+
+/// <summary>Compares the voters of one store by their proofs, their drain and their priority (decision 0090).</summary>
+/// <param name="verdict">Null if there is no recent one.</param>
+/// <param name="voters">The voters of the store.</param>
+/// <param name="store">Its number.</param>
+internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> voters, uint store)
+{
+    /// <summary>The voter with the highest result is the wanted leader.</summary>
+    public (bool Serves, int Rank) Of(NodeId member, Standing standing) => (Serves(member), standing.Rank);
+
+    /// <summary>Whether a member has proved the way of a write to a majority.</summary>
+    public bool Serves(NodeId member) => ReachesMajority(member, allowsBacklog: false);
+
+    /// <summary>A missing proof is no handicap unless another voter has that proof.</summary>
+    public Handicap HandicapOf(NodeId member) =>
+        !voters.Contains(member) || CopyOf(member) is not { Runs: true } || Serves(member) || !voters.Any(Serves)
+            ? Handicap.None
+        : !ReachesMajority(member, allowsBacklog: true) ? Handicap.Fault
+        : verdict!.Waiting.Count > 0 && voters.Any(HasQuickLines) ? Handicap.Backlog
+        : Handicap.None;
+
+    /// <summary>A leader must also get forwarded writes. Either end of that line can be the cause.</summary>
+    public Handicap HandicapOfLeader(NodeId leader) =>
+        !Serves(leader) ? HandicapOf(leader)
+        : UnheardBy(leader).Any() && voters.Any(voter => CanRelieve(voter, leader) && HasQuickLines(voter))
+            ? Handicap.Backlog
+        : Handicap.None;
+
+    /// <summary>Whether a member lacks the handicap of the leader.</summary>
+    public bool CanRelieve(NodeId member, NodeId leader) => Serves(member)
+        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, allowsBacklog: false), .. UnheardBy(leader)]));
+
+    /// <summary>Whether a member has caught up, and reaches all that a working leader reaches.</summary>
+    public bool CanReplace(NodeId member, NodeId leader) =>
+        Serves(member) && CopyOf(member) is { Works: true, IsDiskFull: false }
+        && ReachesAll(member, PartnersOf(leader, allowsBacklog: false));
+
+    /// <summary>Catching up does not count, because no follower of a faulty leader can prove it.</summary>
+    public bool HasOwnSteps(NodeId member) => CopyOf(member) is { Runs: true, Missing: null or ProofStep.CatchUp };
+
+    /// <summary>Lines that are slow without a load carry no backlog better, and may not even end an election.</summary>
+    private bool HasQuickLines(NodeId member) => HasOwnSteps(member) && PartnersOf(member, allowsBacklog: false)
+        .Count(each => verdict!.CarriesQuickly(member, each) && verdict.CarriesQuickly(each, member))
+        > voters.Count / 2;
+
+    private IEnumerable<NodeId> UnheardBy(NodeId leader) =>
+        voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !verdict.Carries(voter, leader));
+
+    private bool ReachesAll(NodeId member, IEnumerable<NodeId> others) =>
+        !others.Except(PartnersOf(member, allowsBacklog: false)).Any();
+
+    private bool ReachesMajority(NodeId member, bool allowsBacklog) =>
+        HasOwnSteps(member) && PartnersOf(member, allowsBacklog).Count() > voters.Count / 2;
+
+    private IEnumerable<NodeId> PartnersOf(NodeId member, bool allowsBacklog) => voters.Where(
+        voter => HasOwnSteps(voter) && Carries(member, voter, allowsBacklog) && Carries(voter, member, allowsBacklog));
+
+    private bool Carries(NodeId from, NodeId to, bool allowsBacklog) =>
+        verdict!.Carries(from, to) || (allowsBacklog && verdict.Of(to)?.From(from) == LinkResult.Backlog);
+
+    private CopyProof? CopyOf(NodeId member) => verdict?.Of(member)?.Copies.FirstOrDefault(copy => copy.Store == store);
+}
