@@ -54,6 +54,7 @@ internal static class HostedApis
             Blobs = life.Stores.All.OfType<BlobHost>().FirstOrDefault()?.Node,
         };
         http.NodePages["/check"] = new CheckPage(life, new("console") { Authenticator = hosted.Authenticator });
+        http.NodePages["/drain"] = new DrainPage(life, new("console") { Authenticator = hosted.Authenticator });
         tls.Measure(http.MeterScope, hosted.Authenticator);
         foreach (var create in options.HttpApis)
         {

@@ -82,6 +82,9 @@ public sealed record NodeHostOptions
     /// <summary>The time without a heartbeat after which a node tries to lead; at least five heartbeats.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Of the members that have proved their work, one with the highest number leads.</summary>
+    public byte LeaderPriority { get; init; }
+
     /// <summary>State machines that the node replicates beside its key-value store. The same on every member.</summary>
     public IReadOnlyList<GroupOptions> Groups { get; init; } = [];
 
@@ -163,6 +166,7 @@ public sealed record NodeHostOptions
         InitialClusterToken = InitialClusterToken,
         ListenPeerUrl = ListenPeerUrl,
         HeartbeatInterval = HeartbeatInterval,
+        LeaderPriority = LeaderPriority,
         ElectionTimeout = ElectionTimeout,
         AdvertiseClientUrls = AdvertiseClientUrls,
         PeerKeysDirectory = PeerKeysDirectory,

@@ -26,6 +26,10 @@ internal static class HostSettings
             var setting = options.StoreBytesMax < 0 ? nameof(options.StoreBytesMax) : nameof(options.StateBytesMax);
             throw new NodeStartException($"{setting} is negative: set a number of bytes, or 0 for the default");
         }
+        if (options.LeaderPriority is < 0 or > byte.MaxValue)
+        {
+            throw new NodeStartException("LeaderPriority is out of range: set a number from 0 to 255");
+        }
         var members = options.Members.Select(member => new ClusterMember(member.Key, UrlOf(member.Key, member.Value)))
             .OrderBy(static member => member.Name, StringComparer.Ordinal).ToList();
         var isAlone = members.Count == 0;
@@ -65,6 +69,7 @@ internal static class HostSettings
             Groups = options.StateMachines,
             QuotaBytes = options.StoreBytesMax,
             RefusesLongWrites = options.RefuseLongWrites,
+            LeaderPriority = (byte)options.LeaderPriority,
             HttpApis = [static hosted => EtcdApi.For(hosted, [])],
             PeersInMemory = options.Network ?? (isAlone ? new MemoryNetwork() : null),
             FilesInMemory = options.Files,

@@ -144,6 +144,11 @@ public sealed class SynodNodeOptions
     public bool RefuseLongWrites { get; set; }
 
     /// <summary>
+    /// From 0 to 255; the default is 0. Of the members that work, one with the highest number leads all stores.
+    /// </summary>
+    public int LeaderPriority { get; set; }
+
+    /// <summary>
     /// A backup that the start restores if the data directory is empty and <see cref="Join"/> is off. With
     /// <see cref="Discover"/> it is <c>NAME=FILE</c>: the instance with that name restores it, and the others join.
     /// </summary>

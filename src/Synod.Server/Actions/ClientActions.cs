@@ -191,6 +191,10 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     public Task<int> MemberAsync(Func<MemberActions, Task> action, bool isChange, CancellationToken cancellation) =>
         GuardedAsync(client => action(new MemberActions(client, Check, output, cancellation)), isChange, cancellation);
 
+    public Task<int> DrainAsync(string member, bool isUndo, CancellationToken cancellation) => MemberAsync(
+        members => members.DrainAsync(member, isUndo, new DrainCall(endpoints, timeout, Credentials, Check)),
+        isChange: true, cancellation);
+
     private static void ThrowIfCanceled(WatchResponse answer)
     {
         if (!answer.Canceled)

@@ -104,6 +104,12 @@ internal sealed class MemberActions(
         }
     }
 
+    public async Task DrainAsync(string member, bool isUndo, DrainCall call)
+    {
+        var found = await FindAsync(member).ConfigureAwait(false);
+        output.WriteLine(await call.SendAsync(IdOf(found), isUndo, cancellation).ConfigureAwait(false));
+    }
+
     public async Task UpdateAsync(string member, string peerUrl)
     {
         var id = (await FindAsync(member).ConfigureAwait(false)).ID;

@@ -29,6 +29,8 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>Whether its settings could found a second cluster; false if its release does not say.</summary>
     public bool CanFoundAgain { get; private init; }
 
+    public bool IsDrained { get; private init; }
+
     /// <summary>Whether a member has a full disk. It then votes, but stores nothing new.</summary>
     public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
@@ -51,6 +53,7 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
         page.GetProperty("failuresTolerated").GetInt32())
     {
         CanFoundAgain = page.TryGetProperty("canFoundAgain", out var founds) && founds.GetBoolean(),
+        IsDrained = page.TryGetProperty("drained", out var drained) && drained.GetBoolean(),
         Content = ContentState.Read(page),
         Connected = page.TryGetProperty("connected", out var ids)
             ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,

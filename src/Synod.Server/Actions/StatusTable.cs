@@ -260,7 +260,7 @@ internal sealed class StatusTable(
             status.RaftTerm.ToString(culture),
             status.RaftIndex.ToString(culture),
             Columns.SizeText(status.DbSize),
-            row.State?.Phase ?? "",
+            row.State is { IsDrained: true } ? "drained" : row.State?.Phase ?? "",
         ];
     }
 
@@ -310,6 +310,7 @@ internal sealed class StatusTable(
         json.WriteString("problem", state.Problem);
         json.WriteNumber("failuresTolerated", state.FailuresTolerated);
         json.WriteBoolean("canFoundAgain", state.CanFoundAgain);
+        json.WriteBoolean("drained", state.IsDrained);
         WriteIfKnown("weaknesses", state.Weaknesses);
         WriteIfKnown("warnings", state.Warnings);
         WriteIfKnown("content", state.Content?.Json);

@@ -13,6 +13,7 @@ internal static class MemberCommand
           synod member add n4 http://10.0.0.4:2380
           synod member replace n2 n5 http://10.0.0.5:2380
           synod member remove n1
+          synod member drain n3
 
         A member that has lost its disk needs none of these commands. Start it again, and the others refill it.
         """;
@@ -27,7 +28,7 @@ internal static class MemberCommand
         {
             Description = "Show the progress until the member votes and has a copy of every store.",
         };
-        var command = new Command("member", "List, add, promote, remove, replace or move members.")
+        var command = new Command("member", "List, add, promote, remove, replace, move or drain members.")
         {
             Bound(new("list", "Print the members."), (_, members) => members.ListAsync(), isChange: false),
             Bound(
@@ -45,6 +46,7 @@ internal static class MemberCommand
             Bound(
                 new("update", "Change the peer URL of a member. It keeps its data.") { member, url },
                 (p, members) => members.UpdateAsync(p.GetValue(member)!, UrlIn(p))),
+            Drain(member),
         };
         HelpWithExamples.AddTo(command, Examples);
         return command;
@@ -52,6 +54,18 @@ internal static class MemberCommand
         string UrlIn(ParseResult parsed) => NodeUrl.TryParsePeer(parsed.GetValue(url)!, out var valid, out var problem)
             ? valid.ToString()
             : throw new UserErrorException([problem]);
+    }
+
+    private static Command Drain(Argument<string> member)
+    {
+        var undo = new Option<bool>("--undo") { Description = "End the drain. A restart of the member does that too." };
+        var command = new Command("drain", "Move all leaders away from a member. It succeeds only if that may stop.")
+        {
+            member, undo,
+        };
+        ClientCommands.Bind(command, (parsed, actions, cancellation) =>
+            actions.DrainAsync(parsed.GetValue(member)!, parsed.GetValue(undo), cancellation));
+        return command;
     }
 
     private static Command Bound(Command command, Func<ParseResult, MemberActions, Task> action, bool isChange = true)

@@ -125,6 +125,8 @@ internal sealed partial class ServeOptionsReader : ISettingReader
                 ExpectsExistingCluster = ReadInitialClusterState() == "existing",
                 HeartbeatInterval = TimeSpan.FromMilliseconds(heartbeat),
                 ElectionTimeout = TimeSpan.FromMilliseconds(election),
+                LeaderPriority =
+                    (byte)(ReadNumber(ServeSettings.LeaderPriority, 0, byte.MaxValue, "from 0 to 255") ?? 0),
                 Compaction = ReadCompaction(),
                 SnapshotCount = ReadSnapshotCount(),
                 QuotaBytes = ReadQuota(),

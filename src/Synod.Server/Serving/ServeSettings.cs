@@ -39,6 +39,7 @@ internal static class ServeSettings
     public const string InitialCluster = "initial-cluster";
     public const string InitialClusterState = "initial-cluster-state";
     public const string InitialClusterToken = "initial-cluster-token";
+    public const string LeaderPriority = "leader-priority";
     public const string HeartbeatInterval = "heartbeat-interval";
     public const string ElectionTimeout = "election-timeout";
     public const string AutoCompactionMode = "auto-compaction-mode";
@@ -97,6 +98,8 @@ internal static class ServeSettings
         new(HeartbeatInterval, "MS", "Milliseconds between a leader's heartbeats. [default: 100]"),
         new(ElectionTimeout, "MS",
             "Milliseconds without a heartbeat until a new leader is elected; at least 5 heartbeats. [default: 1000]"),
+        new(LeaderPriority, "N",
+            "From 0 to 255. Of the members that work, one with the highest number leads all stores. [default: 0]"),
         new(AutoCompactionMode, "revision|periodic",
             "Keep history by number of revisions or by time. [default: revision; periodic if only a retention is set]"),
         new(AutoCompactionRetention, "N|TIME",

@@ -16,6 +16,9 @@ public abstract class PlainPage
     /// <summary>Whether the page is also served at the addresses that are only for monitoring.</summary>
     public virtual bool IsForMonitoring => false;
 
+    /// <summary>Whether the page changes something, and therefore takes only POST.</summary>
+    internal virtual bool IsAction => false;
+
     /// <summary>Answers a GET or HEAD.</summary>
     public abstract Task ServeAsync(HttpContext http);
 
@@ -41,6 +44,12 @@ public abstract class PlainPage
         if (!pages.TryGetValue(http.Request.Path.Value ?? "", out var page))
         {
             return null;
+        }
+        if (page.IsAction)
+        {
+            return HttpMethods.IsPost(http.Request.Method)
+                ? page.ServeAsync(http)
+                : Write(http, StatusCodes.Status405MethodNotAllowed, Text, "Only POST here.\n");
         }
         return HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method)
             ? page.ServeAsync(http)

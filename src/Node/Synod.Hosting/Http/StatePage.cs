@@ -35,6 +35,8 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
             json.WriteString("problem", state.Problem ?? "");
             json.WriteNumber("failuresTolerated", state.FailuresTolerated);
             json.WriteBoolean("canFoundAgain", health.CanFoundAgain);
+            json.WriteBoolean("drained", health.IsDrained);
+            json.WriteNumber("leaderPriority", health.LeaderPriority);
             json.WriteStartArray("stores");
             foreach (var store in state.Stores)
             {
@@ -42,6 +44,7 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
                 json.WriteString("name", store.Store.Text);
                 json.WriteString("condition", store.Condition.ToString().ToLowerInvariant());
                 json.WriteString("problem", store.Problem);
+                json.WriteBoolean("leads", health.Leads(store.Store));
                 json.WriteEndObject();
             }
             json.WriteEndArray();
