@@ -118,6 +118,9 @@ public sealed class RegisterNode : IRegisterNode
     /// <summary>About how many requests have come and ended. Any thread may sample them.</summary>
     internal (ulong Asked, ulong Ended) Requests => (_inbox.Ended + (ulong)_inbox.Count, _inbox.Ended);
 
+    /// <summary>The bytes of the requests in progress. Any thread may read it.</summary>
+    internal long RequestBytes => _inbox.Bytes;
+
     /// <summary>Null before the start.</summary>
     internal Journal? Journal => _storage.Journal;
 

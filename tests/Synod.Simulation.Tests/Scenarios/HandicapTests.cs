@@ -18,7 +18,7 @@ public sealed class HandicapTests
         var leader = cluster.Leader;
         var follower = cluster.OtherThan(leader);
         var elections = cluster.Elections;
-        cluster.Narrow(leader);
+        cluster.Narrow(mbit: 2, leader);
 
         await cluster.LoadAsync(() => areWritesForwarded ? follower : leader, StoreName.Keys, 100_000, seconds: 14);
 
@@ -39,20 +39,22 @@ public sealed class HandicapTests
         Assert.Equal(1, await cluster.LoadAsync(() => follower, StoreName.Keys, 3000, seconds: 2));
     });
 
-    [Fact]
-    public void An_overload_of_all_lines_causes_few_elections_and_fails_no_check() => Run(async cluster =>
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(6, 3)]
+    public void An_overload_of_all_lines_elects_seldom_and_fails_no_check(int mbit, int most) => Run(async cluster =>
     {
         var elections = cluster.Elections;
-        cluster.Narrow();
+        cluster.Narrow(mbit);
 
-        for (var second = 0; second < 120; second++)
+        for (var second = 0; second < 70; second++)
         {
-            await cluster.LoadAsync(() => cluster.Members[second % 3], StoreName.Keys, 60_000, seconds: 1);
+            await cluster.LoadAsync(() => cluster.Members[second % 3], StoreName.Keys, mbit * 30_000, seconds: 1);
             Assert.All(cluster.Members, static member => Assert.True(member.IsReady));
             Assert.All(cluster.Members, static member => Assert.True(RelayOf(member).TakesClients));
         }
 
-        Assert.InRange(cluster.Elections - elections, 0, 4);
+        Assert.InRange(cluster.Elections - elections, 0, most);
     });
 
     [Fact]

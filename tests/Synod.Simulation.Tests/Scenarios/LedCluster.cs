@@ -51,14 +51,14 @@ internal sealed record LedCluster(NodeWorld World, OperatorTools Tools)
 
     public Task PassAsync(double seconds) => World.Routines.DelayAsync(TimeSpan.FromSeconds(seconds));
 
-    /// <summary>Limits the lines of one member, or all lines, to 2 Mbit/s.</summary>
-    public void Narrow(NodeMachine? only = null)
+    /// <summary>Limits the lines of one member, or all lines.</summary>
+    public void Narrow(int mbit, NodeMachine? only = null)
     {
         foreach (var (from, to, link) in World.Network.All())
         {
             if (only is null || from == only.Index || to == only.Index)
             {
-                link.Line.BytesPerSecond = 250_000;
+                link.Line.BytesPerSecond = mbit * 125_000;
             }
         }
     }

@@ -42,7 +42,8 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
             var ranking = RankingAt(now);
-            _own.Take(verdict, host.IsLeading ? ranking.HandicapOfLeader(_self) : ranking.HandicapOf(_self));
+            var handicap = host.IsLeading ? ranking.HandicapOfLeader(_self) : ranking.HandicapOf(_self);
+            _own.Take(verdict, handicap, ranking.HasWideLinesBeside(_self));
             _hadLeaderHandicap = ranking.HandicapOfLeader(_leader) != Handicap.None;
             if (_hadLeaderHandicap)
             {
@@ -63,7 +64,7 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <param name="now">The time of the turn.</param>
     /// <param name="patience">The least time for a fault.</param>
     public bool ShouldStepAside(Instant now, TimeSpan patience) => _own.IsRecent(now) && _own.HasLasted(patience)
-        && (_own.HasFaultLasted(HandicapWatch.ConfirmedAfter) || _own.HasLasted(_backlogs.WaitAt(now)));
+        && _own.IsConfirmed(_backlogs.WaitAt(now));
 
     /// <summary>Those of the voters that lack the handicap of this leader.</summary>
     public IEnumerable<NodeId> Better(Instant now, IEnumerable<NodeId> voters) =>

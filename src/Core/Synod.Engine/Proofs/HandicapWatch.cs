@@ -17,20 +17,25 @@ internal sealed class HandicapWatch
     private Instant _since;
     private Instant _faultSince;
 
+    /// <summary>One measurement is enough, because a busy machine makes a line look narrow, and never wide.</summary>
+    private bool _wereOthersWide;
+
     public MemberVerdict? Verdict { get; private set; }
 
     public Handicap Current { get; private set; }
 
-    public void Take(MemberVerdict verdict, Handicap handicap)
+    public void Take(MemberVerdict verdict, Handicap handicap, bool areOthersWide)
     {
         if (!IsRecent(verdict.AskedAt))
         {
             _since = verdict.AskedAt;
+            _wereOthersWide = false;
         }
         if (!IsRecent(verdict.AskedAt) || Current != Handicap.Fault)
         {
             _faultSince = verdict.AskedAt;
         }
+        _wereOthersWide |= areOthersWide;
         Verdict = verdict;
         Current = handicap;
     }
@@ -38,6 +43,10 @@ internal sealed class HandicapWatch
     public bool IsRecent(Instant now) => Current != Handicap.None && now - Verdict!.AskedAt < GapMax;
 
     public bool HasLasted(TimeSpan time) => Current != Handicap.None && Verdict!.AskedAt - _since >= time;
+
+    /// <summary>Whether another member should take over. A backlog must last for the given time.</summary>
+    public bool IsConfirmed(TimeSpan backlogTime) =>
+        HasFaultLasted(ConfirmedAfter) || (_wereOthersWide && HasLasted(backlogTime));
 
     public bool HasFaultLasted(TimeSpan time) => Current == Handicap.Fault && Verdict!.AskedAt - _faultSince >= time;
 

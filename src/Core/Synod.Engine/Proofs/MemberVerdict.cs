@@ -100,7 +100,7 @@ internal sealed record MemberVerdict(
         int MissingFrom(NodeId sender) => linked.Count(receiver => !carries(sender, receiver));
     }
 
-    public bool CarriesQuickly(NodeId from, NodeId to) =>
+    private bool CarriesQuickly(NodeId from, NodeId to) =>
         Carries(from, to) && Of(to)?.Links.Any(link => link.From == from && link.IsSlow) != true;
 
     private CopyProof? CopyOf(NodeId member, StoreName store) => Of(member)?.Of(store);

@@ -61,6 +61,9 @@ internal sealed record LinkProof(NodeId From, LinkResult Result)
 {
     /// <inheritdoc cref="CopyProof.IsSlow"/>
     public bool IsSlow { get; init; }
+
+    /// <summary>Whether a probe has needed more than <see cref="Proof.WideLineMax"/>.</summary>
+    public bool IsNarrow { get; init; }
 }
 
 /// <summary>The answer of one member. A store or link that it does not name has no proof.</summary>
@@ -74,6 +77,9 @@ internal sealed record Proof(NodeId Member, IReadOnlyList<CopyProof> Copies, IRe
     /// twenty steps in a row, and must end within ten seconds.
     /// </summary>
     public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The time for the probes of a line with about 5 Mbit/s to spare, beside round trips.</summary>
+    public static readonly TimeSpan WideLineMax = TimeSpan.FromMilliseconds(60);
 
     /// <summary>Whether it is drained, or tries to be, at the time of its answer.</summary>
     public bool MayStop { get; init; }

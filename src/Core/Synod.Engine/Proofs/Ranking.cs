@@ -31,14 +31,13 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         !voters.Contains(member) || CopyOf(member) is not { Runs: true } || Serves(member) || !voters.Any(Serves)
             ? Handicap.None
         : !ReachesMajority(member, allowsBacklog: true) ? Handicap.Fault
-        : verdict!.Waiting.Count > 0 && voters.Any(HasQuickLines) ? Handicap.Backlog
+        : verdict!.Waiting.Count > 0 ? Handicap.Backlog
         : Handicap.None;
 
     /// <summary>A leader must also get forwarded writes. Either end of that line can be the cause.</summary>
     public Handicap HandicapOfLeader(NodeId leader) =>
         !Serves(leader) ? HandicapOf(leader)
-        : UnheardBy(leader).Any() && voters.Any(voter => CanRelieve(voter, leader) && HasQuickLines(voter))
-            ? Handicap.Backlog
+        : UnheardBy(leader).Any() && voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.Backlog
         : Handicap.None;
 
     /// <summary>Whether a member lacks the handicap of the leader.</summary>
@@ -53,10 +52,13 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     /// <summary>Catching up does not count, because no follower of a faulty leader can prove it.</summary>
     public bool HasOwnSteps(NodeId member) => CopyOf(member) is { Runs: true, Missing: null or ProofStep.CatchUp };
 
-    /// <summary>Lines that are slow without a load carry no backlog better, and may not even end an election.</summary>
-    private bool HasQuickLines(NodeId member) => HasOwnSteps(member) && PartnersOf(member, allowsBacklog: false)
-        .Count(each => verdict!.CarriesQuickly(member, each) && verdict.CarriesQuickly(each, member))
-        > voters.Count / 2;
+    /// <summary>Lines that are narrow without a load carry no backlog better, and may not end an election.</summary>
+    public bool HasWideLinesBeside(NodeId member) => voters.Any(other => other != member && HasOwnSteps(other)
+        && PartnersOf(other, allowsBacklog: false).Count(each => IsWide(other, each) && IsWide(each, other))
+            > voters.Count / 2);
+
+    private bool IsWide(NodeId from, NodeId to) =>
+        !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);
 
     private IEnumerable<NodeId> UnheardBy(NodeId leader) =>
         voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !verdict.Carries(voter, leader));

@@ -80,6 +80,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))),
+            IsNarrow = LanesFrom(peer).Any(probe => probe.Duration > Proof.WideLineMax + (2 * RoundTripTo(peer))),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };

@@ -157,6 +157,7 @@ internal abstract record ProofPacket(ulong Number)
             writer.U32(link.From.Number);
             writer.U8((byte)link.Result);
             writer.Flag(link.IsSlow);
+            writer.Flag(link.IsNarrow);
         }
         writer.Flag(proof.MayStop);
     }
@@ -175,7 +176,11 @@ internal abstract record ProofPacket(ulong Number)
         List<LinkProof> links = [];
         for (var left = r.U8(); left > 0; left--)
         {
-            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8()) { IsSlow = r.Flag() });
+            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8())
+            {
+                IsSlow = r.Flag(),
+                IsNarrow = r.Flag(),
+            });
         }
         return new Proof(member, copies, links) { MayStop = r.Flag() };
     }

@@ -35,7 +35,7 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
                 _writes[name.Number] = writes;
             }
             store.Follow(proofs);
-            writes.Take(now, store.Work.Requests);
+            writes.Take(now, store.Work);
             // Every majority of fewer voters has all of them, so none can do better.
             if (voters.Count > 2 && DoWait(name, writes, voters))
             {

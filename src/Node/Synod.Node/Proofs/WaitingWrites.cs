@@ -1,4 +1,5 @@
 using Synod.Engine.Core;
+using Synod.Node.Stores;
 using Synod.Paxos;
 
 namespace Synod.Node.Proofs;
@@ -17,14 +18,16 @@ internal sealed class WaitingWrites(TimeSpan stepMax)
 
     public bool AreLate => _gauge.Wait >= WaitMax;
 
-    public void Take(Instant now, (ulong Asked, ulong Ended) requests)
+    public void Take(Instant now, StoreWork work)
     {
+        var requests = work.Requests;
         _gauge.Sample(now, requests.Ended, requests.Asked);
         if (_gauge.Wait < BurstTime)
         {
             _burstEnd = requests.Asked;
         }
-        _hasQueue = requests.Asked > _burstEnd;
+        // Short requests fill no line, so they wait behind other traffic.
+        _hasQueue = requests.Asked > _burstEnd || work.RequestBytes < LaneProbe.Bytes;
     }
 
     /// <summary>One burst may take its time on a narrow line, unless later requests wait behind it.</summary>

@@ -64,6 +64,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted)
     {
         Requests = HasClients ? Node.Requests : default,
+        RequestBytes = Node.RequestBytes,
     };
 
     /// <inheritdoc/>

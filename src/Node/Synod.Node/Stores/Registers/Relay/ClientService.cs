@@ -42,12 +42,16 @@ internal sealed class ClientService(StoreContext context)
         _isolation.SampleCondition(now, voters.Count > 0 && voters.Count(context.Hears) <= voters.Count / 2);
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
-            _own.Take(verdict, new Ranking(verdict, voters, StoreName.Registers.Number).HandicapOf(self));
+            var ranking = new Ranking(verdict, voters, StoreName.Registers.Number);
+            _own.Take(verdict, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
+            var failsClients = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter)
+                || verdict.Waiting.Contains((self, StoreName.Registers.Number));
             // Under an overload, one member can just miss the time that the others just meet.
             var areOthersQuick = verdict.Able(voters.Except([self]), StoreName.Registers).Count > voters.Count / 2;
-            _isUnable = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter) && (_isUnable || areOthersQuick);
+            _isUnable = _own.IsConfirmed(HandicapWatch.ConfirmedAfter)
+                && (_isUnable || (failsClients && areOthersQuick));
         }
-        if (_own.HasLasted(HandicapWatch.ConfirmedAfter))
+        if (_own.IsConfirmed(HandicapWatch.ConfirmedAfter))
         {
             if (now >= _avoidedUntil)
             {
