@@ -22,7 +22,7 @@ internal static class Commands
         {
             foreach (var kind in KindsOf(given.GetValue(worlds)))
             {
-                Console.WriteLine($"{kind.Name,-14}{kind.Summary}");
+                Console.WriteLine($"{kind.Name,-16}{kind.Summary}");
             }
         });
         return command;
@@ -144,7 +144,7 @@ internal static class Commands
 
     private static void RequireWorlds(ArgumentResult given)
     {
-        var names = WorldKinds.Known.Select(static kind => kind.Name).ToList();
+        var names = WorldKinds.All.Select(static kind => kind.Name).ToList();
         foreach (var token in given.Tokens.Where(token => !names.Contains(token.Value)))
         {
             given.AddError($"There is no world \"{token.Value}\". The worlds are: {string.Join(' ', names)}");

@@ -42,6 +42,18 @@ public sealed class PartialFaultTests
     public void A_follower_whose_disk_hangs_while_clients_only_read_is_no_spare() =>
         Run(new(Victim.Follower, Place.Disk, Manner.Hangs, Traffic.Reads, Stage.Steady) { IsHasty = true });
 
+    [Fact]
+    public void The_sentinels_leave_a_master_whose_disk_hangs() => Run(
+        new(Victim.Leader, Place.Disk, Manner.Hangs, Traffic.ManyKeys, Stage.Steady) { Busy = StoreName.Registers });
+
+    [Fact]
+    public void A_member_that_is_cut_off_fails_the_check_for_Redis() =>
+        Run(new(Victim.Follower, Place.AllLinks, Manner.Hangs, Traffic.Idle, Stage.Steady));
+
+    [Fact]
+    public void The_majority_serves_when_the_line_of_its_leader_is_too_slow_for_the_writes() => Run(
+        new(Victim.Leader, Place.AllLinks, Manner.Crawls, Traffic.LongWrites, Stage.Steady) { KibPerSecond = 64 });
+
     /// <summary>In these seeds each step ends within two seconds, but the writes would need more than ten.</summary>
     [Theory]
     [InlineData(17)]

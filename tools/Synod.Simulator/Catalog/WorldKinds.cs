@@ -23,13 +23,11 @@ internal static class WorldKinds
         NodeWorlds.Breakdowns,
         NodeWorlds.Services,
         SlownessWorlds.Slowness,
+        PartialFaultWorlds.PartialFaults,
         LifeWorlds.Lives,
         LifeWorlds.SlowLives,
         LifeWorlds.ThreeCopies,
     ];
 
-    /// <summary>Also the kinds that run only by their name, because the product still fails in them.</summary>
-    public static IReadOnlyList<WorldKind> Known { get; } = [.. All, PartialFaultWorlds.PartialFaults];
-
-    public static WorldKind Named(string name) => Known.Single(kind => kind.Name == name);
+    public static WorldKind Named(string name) => All.Single(kind => kind.Name == name);
 }
