@@ -7,7 +7,7 @@ namespace Synod.EndToEnd.Tests;
 /// <summary><c>synod check</c> against real processes. Findings about the machine of the test are left aside.</summary>
 public sealed class CheckTests(ITestOutputHelper output)
 {
-    private const string OfMachine = "disk_space,disk_slow";
+    private const string OfMachine = "disk_space,disk_slow,slow";
 
     [Fact]
     public async Task One_member_lists_the_findings_of_all_and_names_a_member_that_does_not_answer()

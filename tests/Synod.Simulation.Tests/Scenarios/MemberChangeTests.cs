@@ -120,7 +120,13 @@ public sealed class MemberChangeTests
         refilled.Boot();
         cluster.Await(() => RoleOf(refilled) == MemberRole.Joining);
         refilled.Kill();
+        cluster.World.Run(Patience);
+        // An operator would switch it off after the answer, so only a member that is down can be removed now.
+        Assert.Equal(MemberRefusal.ChangeInProgress, cluster.Remove(replaced, cluster.Leader).Refusal);
+        replaced.Kill();
+        cluster.World.Run(Patience);
         Assert.True(cluster.Remove(replaced, cluster.Leader).IsDone);
+        replaced.Boot();
         cluster.World.Run(Patience);
         Assert.Equal(MemberRole.Voter, RoleOf(replaced.Guest!));
         refilled.Boot();
