@@ -69,11 +69,16 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     {
         if (!_lanes.TryGetValue(peer, out var probes))
         {
-            probes = [.. s_lanes.Select(lane => new Probe(() => _links.ProbeAsync(peer, lane)) { CanGetLost = true })];
+            probes = [.. s_lanes.Select(lane => NewProbe(peer, lane))];
             _lanes[peer] = probes;
         }
         return probes;
     }
+
+    private Probe NewProbe(NodeId peer, PeerLane lane) => new(() => _links.ProbeAsync(peer, lane))
+    {
+        LostAfter = () => Proof.StepTimeMax + context.Links.Peers.DelayOf(peer, lane).Queued,
+    };
 
     private Proof ProofFor(OpenQuestion question)
     {

@@ -32,8 +32,11 @@ internal sealed class Probe(Func<Task<bool>> attempt)
     private Instant _openedAt;
     private bool? _hasSucceeded;
 
-    /// <summary>Whether an attempt may never end. Otherwise the next one waits, so that they cannot pile up.</summary>
-    public bool CanGetLost { get; init; }
+    /// <summary>
+    /// For attempts that can get lost: how long one can be on its way now. The next attempt waits for the last one
+    /// until then, because probes would otherwise pile up and fill a narrow line.
+    /// </summary>
+    public Func<TimeSpan>? LostAfter { get; init; }
 
     /// <summary>Whether it needs turns.</summary>
     public bool IsOpen { get; private set; }
@@ -77,6 +80,10 @@ internal sealed class Probe(Func<Task<bool>> attempt)
                 return;
             }
         }
+        if (_attemptedAt < _openedAt && now - _attemptedAt >= LostAfter?.Invoke())
+        {
+            _attempt = null;
+        }
         if (now - _openedAt >= Proof.StepTimeMax)
         {
             Close(hasSucceeded: false);
@@ -92,9 +99,5 @@ internal sealed class Probe(Func<Task<bool>> attempt)
     {
         IsOpen = false;
         _hasSucceeded = hasSucceeded;
-        if (CanGetLost)
-        {
-            _attempt = null;
-        }
     }
 }

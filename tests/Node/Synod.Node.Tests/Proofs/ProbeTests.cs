@@ -40,11 +40,12 @@ public sealed class ProbeTests
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 3)]
-    public void A_step_that_hangs_is_repeated_only_if_it_can_get_lost(bool canGetLost, int attempts)
+    [InlineData(null, 1)]
+    [InlineData(2, 3)]
+    [InlineData(4, 2)]
+    public void A_step_that_hangs_is_repeated_only_when_it_must_be_lost(int? seconds, int attempts)
     {
-        var probe = new Probe(Attempt) { CanGetLost = canGetLost };
+        var probe = new Probe(Attempt) { LostAfter = seconds is { } time ? () => TimeSpan.FromSeconds(time) : null };
 
         Ask(probe, 5000);
 
@@ -69,7 +70,7 @@ public sealed class ProbeTests
     [Fact]
     public void An_old_failure_does_not_shorten_the_next_question()
     {
-        var probe = new Probe(Attempt) { CanGetLost = true };
+        var probe = new Probe(Attempt) { LostAfter = static () => TimeSpan.Zero };
         Ask(probe, 2010);
         Assert.False(probe.IsOpen);
         _now += TimeSpan.FromHours(1);
