@@ -47,7 +47,7 @@ internal sealed class NodeHealth
     {
         get
         {
-            var verdict = _proofs.Current;
+            var verdict = _proofs.Current is { } current && DoLeadersServe(current) ? current : null;
             var state = NodeState.Of(
                 _keys.Status.Self, _keys.Membership, [.. _stores.Statuses],
                 _context.Fault.Reason is { IsCompleted: true } fault ? fault.Result : null,
@@ -210,6 +210,14 @@ internal sealed class NodeHealth
 
     /// <summary>The reports of all copies of this node.</summary>
     public List<CopyReport> OwnReports() => [.. _stores.Statuses.Select(OwnReport)];
+
+    /// <summary>All writes of a log pass its leader, so no member is spare while that one lacks its proof.</summary>
+    private bool DoLeadersServe(MemberVerdict verdict)
+    {
+        var voters = _keys.Membership.List?.Voters.Voters ?? [];
+        return verdict.Stores.All(store => _stores.Find(store)?.Work.Leader is not { } leader || leader == NodeId.None
+            || new Ranking(verdict, voters, store.Number).Serves(leader));
+    }
 
     private long CountStalled(StalledPart part) =>
         _stores.Entries.ToArray().LongCount(entry => _stores.Stalls.PartOf(entry.Name) == part);

@@ -62,6 +62,10 @@ public sealed class PartialFaultTests
     [InlineData(134)]
     public void A_member_that_crawls_is_no_spare(ulong seed) => Run(null, seed);
 
+    /// <summary>The four followers have their proofs, but their lines are too narrow to relieve the leader.</summary>
+    [Fact]
+    public void No_member_is_spare_while_a_leader_has_a_backlog() => Run(null, seed: 763);
+
     private static void Run(Combination? combination, ulong seed = 1)
     {
         var faults = new PartialFaultWorld(seed, combination);
