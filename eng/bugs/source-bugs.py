@@ -939,6 +939,8 @@ def main():
         for number, seed, violation in hunt.find_all(numbers, seeds[:SEEDS_MAX.get(kind)], kind):
             name = BUGS[number - 1][0]
             if seed == 0 and name in RARE and options.tests:
+                if broken := run_fixed_test(0, RARE[name]):
+                    sys.exit(f"{RARE[name]} fails without any bug, so it can show none: {broken}")
                 failure = run_fixed_test(number, RARE[name])
                 violation = f"its test fails: {failure}" if failure else f"not found by {RARE[name]}"
                 not_found += not failure
