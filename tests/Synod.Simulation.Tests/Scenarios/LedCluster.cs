@@ -11,7 +11,7 @@ namespace Synod.Simulation.Tests;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>Whole nodes with two logs and registers, for scenarios about who leads and who takes clients.</summary>
+/// <summary>Whole nodes with two logs and registers, for scenarios about leaders and the Redis master.</summary>
 internal sealed record LedCluster(NodeWorld World, OperatorTools Tools)
 {
     private static readonly StoreName[] s_logs = [StoreName.Keys, NodeWorld.Group];

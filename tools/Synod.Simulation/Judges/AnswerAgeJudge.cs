@@ -36,7 +36,7 @@ internal sealed class AnswerAgeJudge(Verdicts verdicts, World world)
         {
             return;
         }
-        // The clock can have stood still while the process was paused.
+        // The clock can have stopped while the process was paused.
         var since = sentAt > life.ReadySince ? sentAt : life.ReadySince;
         var least = life.Clock.Read(world.Scheduler.Now) - life.Clock.Read(since);
         if (age < least)

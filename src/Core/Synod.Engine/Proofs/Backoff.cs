@@ -2,7 +2,7 @@ using Synod.Paxos;
 
 namespace Synod.Engine.Proofs;
 
-/// <summary>A wait that grows with each failure, and begins anew after a calm time.</summary>
+/// <summary>A wait that grows with each failure, and starts again after a calm time.</summary>
 internal sealed class Backoff(TimeSpan first, int factor, TimeSpan calmFor)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
