@@ -73,8 +73,10 @@ internal sealed class MeteredCluster
             each => each.Process!.Find(log)!.Log!.Status is var status && status.Leader != status.Self);
         await member.TerminateAsync();
         Tools.Start(member);
+        // Each restart is counted for the same time. Otherwise the heartbeats of a longer wait would look like growth.
+        var period = RestAsync();
         await Tools.ReadyAsync(member);
-        await RestAsync();
+        await period;
     }
 
     /// <summary>Adds a member, and waits until it has its vote and its data.</summary>
