@@ -1,5 +1,6 @@
 using Synod.Blobs.Metadata;
 using Synod.Engine.Lifecycle;
+using Synod.Registers;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Machines;
@@ -31,6 +32,10 @@ public sealed class RecoveredHorizonTests
 
     private static Catalog CatalogOf(NodeMachine member) => member.Process!.Find(StoreName.Objects)!.Blobs!.Catalog;
 
+    /// <summary>The format of the directory does not tell, because a patch raises that too.</summary>
+    private static bool HasHorizon(NodeMachine member) => member.Process is { IsServing: true } process
+        && process.Find(StoreName.Objects)?.Blobs!.Environment.Registers is RegisterNode { HasStoredHorizons: true };
+
     private async Task RunAsync()
     {
         var tools = new OperatorTools(_world, new Time.Chance(1));
@@ -45,12 +50,12 @@ public sealed class RecoveredHorizonTests
         survivor.Stop();
         await CatalogOf(first).UpdateBucketAsync(StoreCalls.Bucket.Name, static _ => StoreCalls.Bucket);
         await CatalogOf(first).UpdateBucketAsync(StoreCalls.Bucket.Name, static _ => null);
-        await tools.UntilAsync(static () => "no horizon rises", () => first.Process!.Record.HasHorizons);
+        await tools.UntilAsync(static () => "no horizon rises", () => HasHorizon(first));
         await tools.ReadyAsync(await tools.AddAsync());
         await _world.Routines.DelayAsync(10_000);
 
         tools.Start(survivor);
-        for (var waited = 0; survivor.Process is not { IsServing: true, Record.HasHorizons: true }; waited++)
+        for (var waited = 0; !HasHorizon(survivor); waited++)
         {
             Assert.InRange(waited, 0, 30_000);
             await _world.Routines.DelayAsync(1);
