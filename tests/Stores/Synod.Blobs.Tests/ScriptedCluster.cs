@@ -7,20 +7,20 @@ using Synod.Paxos;
 
 namespace Synod.Blobs.Tests;
 
-/// <summary>One real node of three, in virtual time. The test answers for its peers, and starts its passes.</summary>
+/// <summary>One real voter, in virtual time. The test answers for its peers, and starts its passes.</summary>
 internal sealed class ScriptedCluster : IPeers, IChunkDisk
 {
     private const int TurnsMax = 100_000;
 
-    private static readonly Configuration Voters = Configuration.OfMajority(3);
     private static readonly Bucket Bucket = new("b", 1, DateTimeOffset.UnixEpoch);
 
     private readonly Queue<PeerEvent> _events = new();
     private readonly MaintenancePass _pass;
 
-    public ScriptedCluster()
+    public ScriptedCluster(int voters = 3, Configuration? previous = null)
     {
-        var members = new BlobMembers(Voters, null, AreRegistersComplete: false);
+        Voters = Configuration.OfMajority(voters);
+        var members = new BlobMembers(Voters, previous, AreRegistersComplete: false);
         Node = new BlobNode(
             new BlobOptions { ScrubChunksPerPass = 1 },
             new BlobEnvironment(Voters.Voters[0], Registers, this, this, () => members, 1, () => { })
@@ -35,7 +35,9 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
         Run(() => Node.Catalog.UpdateBucketAsync(Bucket.Name, _ => Bucket));
     }
 
-    public static NodeId Third => Voters.Voters[2];
+    public static NodeId Third => new(3);
+
+    public Configuration Voters { get; }
 
     public BlobNode Node { get; }
 

@@ -99,6 +99,21 @@ internal sealed class DiskReview(BlobNode node)
         return status;
     }
 
+    /// <summary>Reads chunks, and returns whether all are intact. The next pass repairs the others.</summary>
+    public async Task<bool> VerifyAsync(IEnumerable<ChunkId> chunks)
+    {
+        var areIntact = true;
+        foreach (var id in chunks)
+        {
+            if (await node.Environment.Disk.ReadAsync(id) is null)
+            {
+                _damaged.Add(id);
+                areIntact = false;
+            }
+        }
+        return areIntact;
+    }
+
     private async Task ScrubAsync(IReadOnlyList<ChunkId> chunks)
     {
         // Passes can follow each other without a pause, for example while a link comes and goes.
@@ -111,10 +126,7 @@ internal sealed class DiskReview(BlobNode node)
         foreach (var id in chunks.OrderBy(id => unchecked(id.High - start)).Take(node.Options.ScrubChunksPerPass))
         {
             _scrubbedUpTo = id.High;
-            if (await node.Environment.Disk.ReadAsync(id) is null)
-            {
-                _damaged.Add(id);
-            }
+            await VerifyAsync([id]);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
 using Synod.Paxos;
 
@@ -21,6 +22,9 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
     private long _missing;
     private int _warnings;
 
+    /// <summary>The number of the last voters under which this node has read all its chunks.</summary>
+    private ulong _verifiedUnder;
+
     /// <summary>Returns whether this node has all committed chunks, and has deleted the unused ones.</summary>
     public async Task<bool> RunAsync(Configuration voters)
     {
@@ -28,10 +32,12 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
         (_missing, _warnings) = (0, 0);
         var chunks = await disk.BeginAsync();
         bool hasCollected;
+        List<ChunkId> unverified;
         try
         {
             await _metadata.VisitListsAsync(VisitAsync);
             await AwaitRepairsAsync(0);
+            unverified = await MustVerifyAsync(voters) ? [.. chunks.Where(id => !node.Local.IsUnmarked(id))] : [];
             hasCollected = await disk.CollectAsync(chunks);
         }
         finally
@@ -48,12 +54,44 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
         var isComplete = _missing == 0 && !_metadata.IsJournalFull;
         if (isComplete)
         {
+            isComplete = await VerifyAsync(voters, unverified);
+        }
+        if (isComplete)
+        {
             // A change of members waits for this register, and may be the only way to get more memory.
             await node.Registers.UpdateAsync(
                 RegisterKeys.OfProgress(node.Environment.Self), _ => RecordCodec.Write(voters.Number),
                 ignoresMemoryLimit: true);
         }
         return isComplete && hasCollected;
+    }
+
+    /// <summary>Once for each change of voters. The register of the progress remembers that over a restart.</summary>
+    private async Task<bool> MustVerifyAsync(Configuration voters)
+    {
+        if (node.Members.Previous is null || _verifiedUnder == voters.Number)
+        {
+            return false;
+        }
+        var progress = await node.Registers.ReadAsync(RegisterKeys.OfProgress(node.Environment.Self));
+        return RecordCodec.ReadNumber(progress.Payload) < voters.Number;
+    }
+
+    /// <summary>
+    /// The progress of this node lets a removed member go, which can have the last good copy of a chunk. This step is
+    /// the last one, because repairs and readiness must not wait for a read of the whole disk.
+    /// </summary>
+    private async Task<bool> VerifyAsync(Configuration voters, List<ChunkId> chunks)
+    {
+        var areIntact = await disk.VerifyAsync(chunks.TakeWhile(_ => IsCurrent()));
+        if (!IsCurrent())
+        {
+            return false;
+        }
+        _verifiedUnder = voters.Number;
+        return areIntact;
+
+        bool IsCurrent() => node.Members.Voters.Number == voters.Number && !node.Placement.IsOn;
     }
 
     private async Task VisitAsync(ListedBlob blob)
@@ -89,7 +127,7 @@ internal sealed class MaintenancePass(BlobNode node, DiskReview disk)
                 throw new BlobException(BlobFailure.Busy, "This node now keeps only its share of the chunks.");
             }
             var statuses = await Task.WhenAll(batch.Select(id => disk.RepairAsync(id)));
-            if (statuses.Any(static status => status != Chunks.ChunkStatus.Done)
+            if (statuses.Any(static status => status != ChunkStatus.Done)
                 && !(await node.Catalog.ReadAsync(blob.Owner)).IsCommitted(blob.Blob))
             {
                 return;
