@@ -54,6 +54,33 @@ public sealed class ReplacementTests
             await tools.AwaitRemovalAsync();
         });
 
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_removed_voter_stays_until_a_majority_has_its_chunks_or_it_is_down(bool dies) =>
+        Run(1, [StoreName.Objects], async (world, tools) =>
+        {
+            var (slow, removed) = (tools.Members[1], tools.Members[2]);
+            await CrowdSecondAsync(tools);
+            removed.Disk.LeaveFree(BelowReserveBytes); // Otherwise the proofs would refuse the removal.
+
+            await tools.RemoveAsync(removed);
+            await world.Routines.DelayAsync(8000);
+
+            Assert.Contains(tools.List!.Members, static member => member.Role == MemberRole.Leaving);
+            if (dies)
+            {
+                removed.Stop();
+            }
+            else
+            {
+                slow.Disk.LeaveFree(null);
+            }
+            await tools.AwaitRemovalAsync();
+            Assert.Equal(!dies, ToleranceJudge.HasChunk(slow, Content));
+        });
+
     /// <summary>Without the removal on their disks, the two others would need three of four votes.</summary>
     [Theory]
     [InlineData(0)]

@@ -250,12 +250,17 @@ internal sealed class MembershipExchange
             AreRegistersChanging =
                 isChanging && (holders is null || stores.NeedsPreviousVoters(list, StoreName.Objects)),
             ChunkHolders = isChanging ? holders ?? [] : null,
+            Silent = isChanging ? [.. list.Members.Select(static member => member.Id).Where(IsSilent)] : [],
             Content = _board.Content is { } content && content.Under == list.Number ? content : null,
             Verdict = _gate.HeldAt(now),
             Target = _board.Followed?.List,
             Presence = _presence?.Presence,
         };
     }
+
+    /// <summary>All heartbeats pause after a change of members.</summary>
+    private bool IsSilent(NodeId member) =>
+        member != _node.Options.Self && _board.BeforeChange is null && _host.LastHeartbeatOf(member) is null;
 
     private void Propose(Instant now, MemberList next, NodeId via)
     {

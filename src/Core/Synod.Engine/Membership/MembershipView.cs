@@ -30,6 +30,9 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
     /// <summary>In group 0: the voters that are known to have all chunks; null if that is a majority.</summary>
     public IReadOnlyList<NodeId>? ChunkHolders { get; init; }
 
+    /// <summary>While there are <see cref="ChunkHolders"/>: the peers whose heartbeats have ended.</summary>
+    public IReadOnlyList<NodeId> Silent { get; init; } = [];
+
     /// <summary>In group 0: what this node's object store says under this list, or null.</summary>
     public ContentPlacement? Content { get; init; }
 
@@ -62,11 +65,15 @@ internal sealed record MembershipView(MemberList List, IReadOnlyList<NodeId> Kee
         !member.IsVoter || HasQuorumWithout(member, List.Voters.Voters.Count - 1);
 
     /// <summary>
-    /// Whether the stores without a log may still need the disk of a member. Half of the other voters must have all
-    /// chunks, because one copy then outlasts all failures that these voters can take.
+    /// Whether the stores without a log may still need the disk of a member. A majority of the other voters must have
+    /// all chunks. For a member that is down, half is enough: it gives no copy, and its successor may need its address.
     /// </summary>
-    public bool NeedsDiskOf(NodeId member) => AreRegistersChanging || (ChunkHolders is { } holders
-        && 2 * holders.Count(holder => holder != member) < List.Voters.Voters.Count(voter => voter != member));
+    public bool NeedsDiskOf(NodeId member)
+    {
+        var others = List.Voters.Voters.Count(voter => voter != member);
+        var holdersMin = Silent.Contains(member) ? (others + 1) / 2 : (others / 2) + 1;
+        return AreRegistersChanging || ChunkHolders?.Count(holder => holder != member) < holdersMin;
+    }
 
     /// <summary>In group 0: whether every other group is known to have dropped a member.</summary>
     public bool HasLeftAllGroups(MemberEntry member) =>

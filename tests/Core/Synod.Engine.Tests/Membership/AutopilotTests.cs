@@ -76,7 +76,8 @@ public sealed class AutopilotTests
         var list = view.List.With(view.List.Members[0] with { Role = MemberRole.Leaving });
         view = view with { List = list.With(list.Members[1] with { Role = MemberRole.Leaving }), ChunkHolders = [] };
         Assert.False(Autopilot.HasTransferredVotes(view));
-        Assert.True(Autopilot.HasTransferredVotes(view with { ChunkHolders = [new NodeId(3)] }));
+        Assert.False(Autopilot.HasTransferredVotes(view with { ChunkHolders = [new NodeId(3)] }));
+        Assert.True(Autopilot.HasTransferredVotes(view with { ChunkHolders = [new NodeId(3), new NodeId(4)] }));
     }
 
     /// <summary>The last voter of the cluster has lost its vote, and no other one has its chunks.</summary>
