@@ -86,8 +86,8 @@ internal sealed class NodeLife : IAsyncDisposable
         _backup.WriteAsync(destination, cancellation);
 
     /// <summary>With discovery: waits until other members have this node's votes. Only the first call counts.</summary>
-    public Task TransferVotesAsync(CancellationToken cancellation = default) =>
-        _votesTransferred ??= _discovery.Instances?.TransferVotesAsync(cancellation) ?? Task.CompletedTask;
+    public Task TransferVotesAsync(CancellationToken cancellation = default) => _votesTransferred ??=
+        _discovery.Instances?.TransferVotesAsync(Health.ReportsOf, cancellation) ?? Task.CompletedTask;
 
     /// <summary>Lets other members vote and lead, while the node still serves its clients.</summary>
     public async Task LeaveAsync()

@@ -2,10 +2,13 @@ using System.Text;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting.Cluster;
+using Synod.Node.Discovery;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
+using Synod.Simulation.WholeNodes.Files;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Operators;
+using Synod.Simulation.WholeNodes.Shares;
 using static Synod.Simulation.Tests.WholeNodeTests;
 
 namespace Synod.Simulation.Tests;
@@ -213,6 +216,29 @@ public sealed class ReplacementTests
             successor.Disk.LeaveFree(null);
             tools.Members.Remove(old);
             await tools.AwaitRemovalAsync();
+        });
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_stopping_instance_waits_for_a_slow_copy_of_its_chunks() =>
+        Run(1, [StoreName.Objects], discovers: true, script: static async (world, tools) =>
+        {
+            await CrowdSecondAsync(tools);
+            HashSet<NodeDisk> slow = [];
+            world.TuneObjects = (machine, given) => given with { Disk = new SlowChunkDisk(machine, given.Disk, slow) };
+            var successor = AddInstance(world, tools);
+            slow.Add(successor.Disk);
+            await tools.ReadyAsync(successor);
+            var old = tools.Members[0].Process!;
+
+            var stopping = tools.Members[0].TerminateAsync();
+            await world.Routines.DelayAsync(15_000);
+            slow.Clear();
+            await tools.UntilAsync(static () => "it does not stop", () => stopping.IsCompleted);
+
+            Assert.Equal(0, old.CountOf(nameof(DiscoveryLog.VoteNotTransferred)));
+            Assert.Equal(1, old.CountOf(nameof(DiscoveryLog.StopAwaitsCopies)));
+            Assert.True(ToleranceJudge.HasChunk(successor, Content));
         });
 
     [Fact]

@@ -17,6 +17,12 @@ internal static partial class DiscoveryLog
         + "directory if the others have no leader, or lack chunks")]
     public static partial void VoteNotTransferred(this ILogger log);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "this node delays its stop, because the others still copy its data. If it is killed first, keep its data "
+        + "directory")]
+    public static partial void StopAwaitsCopies(this ILogger log);
+
     [LoggerMessage(LogLevel.Warning, "{Instance} cannot join, because a cluster has at most {Most} members")]
     public static partial void ClusterIsFull(this ILogger log, string instance, int most);
 }

@@ -6,6 +6,7 @@ using Synod.Hosting.Discovery;
 using Synod.KeyValue;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Strength;
 using Synod.Paxos;
 
 namespace Synod.Node.Discovery;
@@ -99,16 +100,24 @@ internal sealed class InstanceWatch(NodeSetup setup, DataIdentity identity, Node
     }
 
     /// <summary>Waits until others have this node's votes, or can do without them. It serves meanwhile.</summary>
-    public async Task TransferVotesAsync(CancellationToken cancellation)
+    public async Task TransferVotesAsync(
+        Func<NodeId, IReadOnlyList<CopyReport>?> reportsOf, CancellationToken cancellation)
     {
         if (_running?.Node is not { Status.Serving: true } node)
         {
             return;
         }
         node.Membership.BeginStop();
-        for (var began = _machine.Now; !node.Membership.MayStop && node.Fault is null;)
+        var patience = new StopPatience(_machine.Now, _discovery.VoteTransferTimeout);
+        while (!node.Membership.MayStop && node.Fault is null)
         {
-            if (_machine.Now - began > _discovery.VoteTransferTimeout || cancellation.IsCancellationRequested)
+            var wasProlonged = patience.IsProlonged;
+            patience.Observe(_machine.Now, node.Membership.View, reportsOf);
+            if (patience.IsProlonged && !wasProlonged)
+            {
+                setup.Log.StopAwaitsCopies();
+            }
+            if (patience.HasEnded(_machine.Now) || cancellation.IsCancellationRequested)
             {
                 setup.Log.VoteNotTransferred();
                 return;

@@ -35,7 +35,10 @@ public sealed record DiscoveryOptions
     /// <summary>The empty instances that found a cluster together; null for the number of voters.</summary>
     public int? Founders { get; init; }
 
-    /// <summary>How long a stopping node waits for others to take its vote.</summary>
+    /// <summary>
+    /// How long a stopping node waits for others to take its vote. While they copy its Redis keys or S3 content, it
+    /// waits up to an hour longer.
+    /// </summary>
     public TimeSpan VoteTransferTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Gets the reason while the start waits for other instances.</summary>
