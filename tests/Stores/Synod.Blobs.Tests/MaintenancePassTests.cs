@@ -1,3 +1,4 @@
+using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
 using Synod.Registers.Requests;
 
@@ -89,8 +90,12 @@ public sealed class MaintenancePassTests
         await Node.Catalog.UpdateAsync(key, record => record.Begin(7, ScriptedCluster.Third, _ => true));
         Assert.True(await RunsAfterAsync(Node.Options.CollectInterval * 2));
         _cluster.Disconnect();
+        _cluster.Answer = static (_, _) => ChunkStatus.Missing;
         Assert.True(await RunsAfterAsync(Node.Options.CollectInterval * 0.6));
-        Assert.False(await RunsAfterAsync(Node.Options.CollectInterval * 0.6));
+        _cluster.Answer = static (_, _) => null; // The fault can lie with this node.
+        Assert.True(await RunsAfterAsync(Node.Options.CollectInterval * 0.6));
+        _cluster.Answer = static (_, _) => ChunkStatus.Missing;
+        Assert.False(await RunsAfterAsync(TimeSpan.Zero));
 
         async Task<bool> RunsAfterAsync(TimeSpan time)
         {

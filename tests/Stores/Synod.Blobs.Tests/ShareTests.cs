@@ -89,6 +89,23 @@ public sealed class ShareTests
         Assert.Equal(tolerated + 1, cluster.FailuresTolerated);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void An_upload_outlasts_a_broken_link_to_one_voter(int through)
+    {
+        var cluster = new PlacedNodes(4);
+        var uploader = cluster.Members[through];
+        using var upload = uploader.Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
+        cluster.Run(uploader, _ => upload.AddAsync(new byte[] { 1 }));
+
+        PlacedNodes.Link(uploader, cluster.Members[2], PeerEventKind.LinkDown);
+        cluster.Wait(seconds: 50);
+        cluster.Run(uploader, _ => PlacedNodes.CommitAsync(upload));
+
+        Assert.Equal(3, cluster.Members.Sum(static member => member.Disk.Count));
+    }
+
     [Fact]
     public void An_owner_that_was_cut_off_doubts_its_share_although_the_others_have_forgotten_their_uploads()
     {

@@ -12,7 +12,10 @@ internal enum ChunkMessage : byte
     /// <summary>Its content and that of its answer are pages of a census.</summary>
     Census = 4,
 
-    /// <summary>Asks whether an upload still runs. The address is the id of its blob.</summary>
+    /// <summary>
+    /// Asks whether an upload can still run. The lower half of the address is the id of a blob of the receiver, or the
+    /// upper half is the number of a peer to which it may have a link. Release 0.4.0 answers Missing for a peer.
+    /// </summary>
     FindUpload = 5,
 
     /// <summary>

@@ -224,7 +224,8 @@ internal sealed class PeerCalls(BlobNode node)
         }
         else if (request.Message == ChunkMessage.FindUpload)
         {
-            var runs = node.Uploads.ContainsKey((ulong)request.Id.Low);
+            var runs = node.Uploads.ContainsKey((ulong)request.Id.Low)
+                || Connected.Any(peer => peer.Number == request.Id.High);
             answer = answer with { Status = runs ? ChunkStatus.Done : ChunkStatus.Missing };
         }
         else if (request.Message == ChunkMessage.Census)

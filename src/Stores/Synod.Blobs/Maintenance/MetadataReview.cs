@@ -39,6 +39,7 @@ internal sealed class MetadataReview(BlobNode node)
 
     private Dictionary<string, UnusedList> _unused = [];
     private (long LinksOpened, Instant Until)? _bucketsRewritten;
+    private AbsentUploaders _absent = new(node);
 
     /// <summary>The bucket that the running review of the objects has read last.</summary>
     private Bucket? _bucket;
@@ -58,6 +59,7 @@ internal sealed class MetadataReview(BlobNode node)
     {
         IsJournalFull = false;
         _bucket = null;
+        _absent = new AbsentUploaders(node);
         await RewriteBucketsAsync();
         var expiry = new Expiry(node);
         var walk = new CopyWalk();
@@ -126,6 +128,7 @@ internal sealed class MetadataReview(BlobNode node)
         var reviewed = await ReadAsync(key, walk);
         if (reviewed.Running.Count > 0 || key.BucketId != bucket?.Id)
         {
+            await _absent.CheckAsync(reviewed.Running.Select(static upload => upload.Node));
             reviewed = await node.Catalog.UpdateAsync(key, record => key.BucketId == bucket?.Id
                 ? record.Review(MayRun, node.Members.Voters, needsVote: !node.Placement.IsOn)
                 : ObjectRecord.Empty);
@@ -179,7 +182,7 @@ internal sealed class MetadataReview(BlobNode node)
     /// <summary>A wrong guess about a peer loses no data, because a cancelled upload cannot be committed.</summary>
     private bool MayRun(RunningUpload upload) => upload.Node == node.Environment.Self
         ? node.Uploads.ContainsKey(upload.Blob)
-        : !node.Calls.IsAway(upload.Node, node.Options.CollectInterval);
+        : !_absent.Contains(upload.Node);
 
     /// <summary>
     /// The walk can show an owner from before it named a blob. An ordinary read comes after the list was seen, so a
