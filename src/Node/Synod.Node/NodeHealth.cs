@@ -105,7 +105,7 @@ internal sealed class NodeHealth
             [
                 .. reported,
                 .. _proofs.Current is { } verdict ? MissingProofs.Explain(verdict, list, reported) : [],
-                .. Placed is var (store, content) ? StrengthRules.OfShares(list.Members, store, content, Reports) : [],
+                .. Placed is var (store, content) ? OfShares(list, store, content, Reports) : [],
                 .. from member in list.Members
                    where _proofs.StandingOf(member.Id).IsDrained
                    select StrengthRules.OfDrained(member, own.ConvertAll(static report => report.Store)),
@@ -217,6 +217,15 @@ internal sealed class NodeHealth
         var voters = _keys.Membership.List?.Voters.Voters ?? [];
         return verdict.Stores.All(store => _stores.Find(store)?.Work.Leader is not { } leader || leader == NodeId.None
             || new Ranking(verdict, voters, store.Number).Serves(leader));
+    }
+
+    private List<Weakness> OfShares(
+        MemberList list, string store, ContentReport content, Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf)
+    {
+        var reported = StrengthRules.OfShares(list.Members, store, content, reportsOf).ToList();
+        return _proofs.Current is { } verdict
+            ? [.. reported, .. MissingProofs.OfShares(verdict, list, store, content, reported)]
+            : reported;
     }
 
     private long CountStalled(StalledPart part) =>

@@ -28,6 +28,7 @@ internal sealed class NodeLife : IAsyncDisposable
         Proofs = parts.Add(new NodeProofs(context, stores));
         context.Board.Proofs = Proofs;
         Health = new NodeHealth(context, stores, Proofs);
+        context.RefreshProofs = () => Health.Refreshed();
         Drains = parts.Add(new Drains(context, new OwnDrain(context, stores, Proofs, Health)));
         context.Links.Proofs.Standings.Set(
             context.Directory.Record.Node, new(context.Settings.LeaderPriority, IsDrained: false));

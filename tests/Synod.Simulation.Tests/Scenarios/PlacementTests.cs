@@ -93,7 +93,8 @@ public sealed class PlacementTests
         await cluster.SettleAsync();
         await cluster.JoinSlowlyAsync(3);
         await cluster.World.Routines.DelayAsync(3000);
-        Assert.Equal(2, cluster.FailuresTolerated);
+        await voters[0].Process!.Life.Health.ProveAsync();
+        Assert.Equal(2, voters[0].Process!.Life.Health.Content!.FailuresTolerated);
 
         await cluster.Operator.ReplaceDisksAsync(voters);
 
@@ -114,6 +115,43 @@ public sealed class PlacementTests
 
         Assert.Equal((3, 1), (cluster.Operator.Replaced, cluster.Operator.ReplacedTogether));
         await cluster.AuditAsync();
+    });
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(0)]
+    [InlineData(5)]
+    public void No_status_counts_the_shares_of_learners_whose_disks_hang(int asked) => Run(members: 6, async cluster =>
+    {
+        await cluster.SettleAsync();
+        await cluster.World.Routines.DelayAsync(1500); // A probe is shared for a second.
+        var health = cluster.Members[asked].Process!.Life.Health;
+        var until = cluster.World.Scheduler.Now + TimeSpan.FromSeconds(4);
+        cluster.Members[3..5].ForEach(learner => learner.Conditions.StalledUntil = until);
+
+        Assert.Equal(0, (await health.ProveAsync()).FailuresTolerated);
+        Assert.Equal(0, health.Content!.FailuresTolerated);
+        Assert.Equal(
+            ["n4 disk_stalled", "n5 disk_stalled"], health.Weaknesses.Select(static w => $"{w.Member} {w.Cause}"));
+
+        await cluster.SettleAsync();
+        Assert.Equal(1, (await health.ProveAsync()).FailuresTolerated);
+        Assert.Equal(2, health.Content!.FailuresTolerated);
+    });
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_removed_member_counts_with_its_share_while_it_drains() => Run(members: 4, async cluster =>
+    {
+        await cluster.SettleAsync();
+        cluster.SlowDisks.Add(cluster.Members[1].Disk);
+        await cluster.Tools.RemoveAsync(cluster.Members[3]);
+        await cluster.World.Routines.DelayAsync(3000);
+        var health = cluster.Members[0].Process!.Life.Health;
+
+        await health.ProveAsync();
+
+        Assert.Equal((4, 2), (health.Content!.Shares.Count, health.Content.FailuresTolerated));
     });
 
     [Fact]

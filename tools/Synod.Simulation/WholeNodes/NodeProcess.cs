@@ -65,6 +65,10 @@ internal sealed class NodeProcess : ILoggerFactory
     /// <summary>As a gauge shows it: reading causes the proofs, and a later read has them.</summary>
     public int FailuresTolerated => Life.Health.Refreshed().State.FailuresTolerated;
 
+    /// <summary>The disks that the status would let the content lose now, if all members had their proofs.</summary>
+    public int? DisksToleratedMax =>
+        Find(StoreName.Objects)?.Blobs?.Placement.View?.FailuresToleratedAt(Life.Context.Machine.Now);
+
     public StoreAt? Find(StoreName name) => Life.Stores.Find(name) is { } store ? new StoreAt(this, store) : null;
 
     /// <summary>How often the node has logged a message of <see cref="NodeLog"/> or another such class.</summary>

@@ -27,10 +27,21 @@ internal sealed record MemberVerdict(
     /// <summary>The members that have just reported that the writes of their clients wait, by store.</summary>
     public IReadOnlyList<(NodeId Member, uint Store)> Waiting { get; init; } = [];
 
+    /// <summary>The proofs of further learners, which are asked only because they can hold placed chunks.</summary>
+    public IReadOnlyList<Proof> Holders { get; init; } = [];
+
     public bool HoldsAt(Instant now) => now - AskedAt < HoldsFor;
 
     /// <summary>Returns null for a member that this node does not hear.</summary>
     public Proof? Of(NodeId member) => Proofs.FirstOrDefault(proof => proof.Member == member);
+
+    /// <summary>Like <see cref="Of"/>, and also for the <see cref="Holders"/>.</summary>
+    public Proof? OfHolder(NodeId member) => Of(member) ?? Holders.FirstOrDefault(proof => proof.Member == member);
+
+    /// <summary>Whether the placed content on a member counts. A slow or full disk still has its copies.</summary>
+    public bool HasShare(NodeId member, StoreName store) =>
+        OfHolder(member) is { } proof && proof.Of(store) is { Works: true }
+        && (proof.Links.Count == 0 || proof.Links.Any(static link => link.Result == LinkResult.Proved));
 
     /// <summary>Those of the members that can quickly take the writes of all stores, also from each other.</summary>
     public List<NodeId> Able(IEnumerable<NodeId> members) =>

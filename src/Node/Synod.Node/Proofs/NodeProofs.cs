@@ -141,7 +141,13 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
 
     /// <summary>Whether a member runs now that the verdict could not ask.</summary>
     private bool HasNewsSince(MemberVerdict verdict, Instant now) =>
-        MembersAt(now).Exists(member => context.Hears(member) && verdict.Of(member) is null);
+        MembersAt(now).Exists(member => context.Hears(member) && verdict.Of(member) is null)
+        || HoldersAt(now).Exists(holder => verdict.OfHolder(holder) is null);
+
+    /// <summary>A learner without a share can still have chunks to give away, so all that run are asked.</summary>
+    private List<NodeId> HoldersAt(Instant now) => context.Board.List is { ContentCopies: not 0 } list
+        ? [.. list.Members.Select(static member => member.Id).Except(MembersAt(now)).Where(context.Hears)]
+        : [];
 
     private List<NodeId> MembersAt(Instant now)
     {
@@ -198,7 +204,7 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
         {
             _survey ??= new Survey(context, now);
         }
-        if (_survey?.Turn(now, MembersAt(now)) is { } verdict)
+        if (_survey?.Turn(now, MembersAt(now), HoldersAt(now)) is { } verdict)
         {
             _survey = null;
             _last = verdict with { Waiting = _traffic.WaitingAt(now) };

@@ -30,22 +30,25 @@ internal sealed class Survey(StoreContext context, Instant begunAt)
 
     /// <param name="now">The time of the turn.</param>
     /// <param name="members">The members to cover. They can change during the round.</param>
+    /// <param name="holders">
+    /// See <see cref="MemberVerdict.Holders"/>. No member probes the links from them, because there can be many.
+    /// </param>
     /// <returns>The verdict, once it is complete.</returns>
-    public MemberVerdict? Turn(Instant now, List<NodeId> members)
+    public MemberVerdict? Turn(Instant now, List<NodeId> members, List<NodeId> holders)
     {
         var running = members.FindAll(context.Hears);
-        var awaited = running.FindAll(member => !_links.IsOlder(member) && !HasAnswered(member, running));
+        var awaited = running.Concat(holders)
+            .Where(member => !_links.IsOlder(member) && !HasAnswered(member, running)).ToList();
         if (awaited.Count == 0 || now - begunAt >= TimeMax)
         {
             List<StoreName> stores = [StoreName.Keys, .. context.Board.Catalogue.Stores];
-            var proofs = running.ConvertAll(member => _links.IsOlder(member)
-                ? FromReports(member, stores, running)
-                : _answers.GetValueOrDefault(member) ?? new Proof(member, [], []));
+            var proofs = running.ConvertAll(member => ProofOf(member, stores, running));
             var voters = context.Board.List?.Voters.Voters ?? [];
             return new MemberVerdict(members, stores, proofs)
             {
                 AskedAt = begunAt,
                 DecidedAt = now,
+                Holders = holders.ConvertAll(holder => ProofOf(holder, stores, running)),
                 HeardByOthers = [.. voters.Except(running).Where(voter => IsHeardByAny(running, voter))],
             };
         }
@@ -57,6 +60,10 @@ internal sealed class Survey(StoreContext context, Instant begunAt)
         }
         return null;
     }
+
+    private Proof ProofOf(NodeId member, List<StoreName> stores, List<NodeId> running) => _links.IsOlder(member)
+        ? FromReports(member, stores, running)
+        : _answers.GetValueOrDefault(member) ?? new Proof(member, [], []);
 
     private bool IsHeardByAny(List<NodeId> peers, NodeId voter) =>
         peers.Exists(peer => context.Links.Reports.FactsOf(peer) is { } facts && !facts.Unheard.Contains(voter));

@@ -24,6 +24,9 @@ internal sealed record StoreContext(
 {
     public required FirstSlots FirstSlots { get; init; }
 
+    /// <summary>A gauge that depends on the proofs calls this first. It is set before the stores start.</summary>
+    public Action RefreshProofs { get; set; } = static () => { };
+
     public Machine Machine => Setup.Machine;
 
     public NodeSettings Settings => Setup.Settings;

@@ -31,6 +31,21 @@ internal static class MissingProofs
             : OfSteps(verdict, member, reported).Concat(OfSlowness(verdict, list, member)));
     }
 
+    /// <summary>The same for the learners with a share of a store's content.</summary>
+    public static IEnumerable<Weakness> OfShares(
+        MemberVerdict verdict, MemberList list, string store, ContentReport content,
+        IReadOnlyList<Weakness> reported) =>
+        from member in list.Members
+        where StrengthRules.IsLearnerWithShare(member, content)
+        where !reported.Any(each => each.Member == member.ToString())
+        let proof = verdict.OfHolder(member.Id)
+        from name in verdict.Stores
+        where name.Text == store && proof is not null && !verdict.HasShare(member.Id, name)
+        let words = proof.Of(name) is { Works: true } && list.Find(proof.Links[0].From) is { } sender
+            ? OfLink(proof.Links[0].Result, "from", sender)
+            : OfStep(proof.Of(name)?.Missing)
+        select new Weakness([store], member.ToString(), words.Cause, words.Problem, words.Remedy);
+
     /// <summary>A slow line also delays the steps of the stores, so it is named in their place.</summary>
     private static IEnumerable<Weakness> OfSlowness(MemberVerdict verdict, MemberList list, MemberEntry member)
     {

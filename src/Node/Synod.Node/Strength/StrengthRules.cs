@@ -62,11 +62,14 @@ internal static class StrengthRules
         IReadOnlyList<MemberEntry> members, string store, ContentReport content,
         Func<MemberEntry, IReadOnlyList<CopyReport>?> reportsOf) =>
         from member in members
-        where member.Role == MemberRole.Learner && content.Shares.Any(s => s.Number == member.Id.Number && s.Share > 0)
+        where IsLearnerWithShare(member, content)
         let reports = reportsOf(member)?.Where(report => report.Store == store).ToList()
         where reports?.TrueForAll(static report => report.IsSound) != true
         from weakness in OfMember(member, [store], reports, "run synod member remove")
         select weakness;
+
+    public static bool IsLearnerWithShare(MemberEntry member, ContentReport content) =>
+        member.Role == MemberRole.Learner && content.Shares.Any(s => s.Number == member.Id.Number && s.Share > 0);
 
     public static Weakness OfDrained(MemberEntry member, IReadOnlyList<string> stores) => new(
         stores, member.ToString(), "drained", "the member is drained, so it can stop at any moment",

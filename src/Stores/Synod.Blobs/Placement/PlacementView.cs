@@ -83,13 +83,16 @@ internal sealed record PlacementView(
     /// So many further members can lose their disks, at least. It needs the present time, because a view can outlast
     /// its lease while the actor is delayed.
     /// </summary>
-    public int FailuresToleratedAt(Instant now)
+    /// <param name="now">The present time.</param>
+    /// <param name="works">Whether the disk of a member works; null if its report is enough.</param>
+    public int FailuresToleratedAt(Instant now, Func<NodeId, bool>? works = null)
     {
         if (Ledger is not { } leased || !leased.HoldsAt(now))
         {
             return 0;
         }
-        return Tolerance.Of(leased.Ledger, member => ReportOf(member) is { IsRegistered: true });
+        return Tolerance.Of(
+            leased.Ledger, member => ReportOf(member) is { IsRegistered: true } && works?.Invoke(member) != false);
     }
 
     /// <summary>The layout that the leader should write; null if the present one stays.</summary>

@@ -127,7 +127,7 @@ internal sealed class CopyJudge(NodeWorld world, Func<MemberList?> list)
         foreach (var machine in world.Machines)
         {
             if (machine.Process is { IsServing: true } process && IsListed(machine, members)
-                && process.Life.Health.Content?.FailuresTolerated is > 0 and var tolerated
+                && process.DisksToleratedMax is > 0 and var tolerated
                 && tolerated >= weakest.Copies)
             {
                 world.Verdicts.Add("status", $"{when}, {machine} says that {tolerated} can be lost, but {weakest}");

@@ -66,7 +66,7 @@ internal sealed class PlacedCluster
     public PlacementView? View => Leader?.Find(StoreName.Objects)?.Blobs!.Placement.View;
 
     /// <summary>The disks that the content can lose according to the leader; null if there is none.</summary>
-    public int? FailuresTolerated => Leader?.Life.Health.Content?.FailuresTolerated;
+    public int? FailuresTolerated => Leader?.Life.Health.Refreshed().Content?.FailuresTolerated;
 
     private NodeProcess? Leader => Members.Select(static member => member.Reachable)
         .FirstOrDefault(static process => process?.Keys.Node.Status is { } status && status.Leader == status.Self);

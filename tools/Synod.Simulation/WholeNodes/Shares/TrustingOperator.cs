@@ -45,7 +45,7 @@ internal sealed class TrustingOperator(PlacedCluster cluster, Chance chance)
             return [];
         }
         var ready = waiting.FindAll(member => cluster.Members.Contains(member) && member.IsReady);
-        var allowed = ready.Take(asked.Life.Health.Content?.FailuresTolerated ?? 0).ToList();
+        var allowed = ready.Take(asked.DisksToleratedMax ?? 0).ToList();
         return allowed.Exists(cluster.IsVoter) ? [.. allowed.Take(asked.FailuresTolerated)] : allowed;
     }
 

@@ -146,7 +146,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         meter.CreateObservableGauge(
             "synod.blobs.metadata.percent", () => (long)(100 * Node.MetadataFill),
             description: "The used part of the memory for the metadata of objects.");
-        _placement.Measure(meter, Node);
+        _placement.Measure(meter, Node, () => _context.RefreshProofs());
     }
 
     public void Start()

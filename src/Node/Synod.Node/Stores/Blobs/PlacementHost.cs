@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Synod.Blobs;
 using Synod.Blobs.Placement;
 using Synod.Engine;
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Node.Strength;
 using Synod.Paxos;
@@ -42,7 +43,7 @@ internal sealed class PlacementHost(StateMachineNode log, Func<Instant> now)
         },
         [.. view.Members.Select(member => Describe(view, member))]);
 
-    public void Measure(Meter meter, BlobNode node)
+    public void Measure(Meter meter, BlobNode node, Action refreshProofs)
     {
         meter.CreateObservableCounter(
             "synod.blobs.chunks.given", () => node.Counters.Given,
@@ -56,7 +57,11 @@ internal sealed class PlacementHost(StateMachineNode log, Func<Instant> now)
             static (_, own) => own.Progress.ToFetch - own.Progress.Fetched + own.Progress.Surplus);
         Gauge(
             "failures.tolerated", "The further members that can lose their disks without a loss of content.",
-            (view, _) => FailuresTolerated(view));
+            (view, _) =>
+            {
+                refreshProofs();
+                return FailuresTolerated(view);
+            });
 
         void Gauge(string name, string description, Func<PlacementView, HolderReport, long?> read) =>
             meter.CreateObservableGauge<long>(
@@ -83,7 +88,12 @@ internal sealed class PlacementHost(StateMachineNode log, Func<Instant> now)
         _ => ("complete", "complete"),
     };
 
-    private int? FailuresTolerated(PlacementView view) => view.Layout is null ? null : view.FailuresToleratedAt(now());
+    private int? FailuresTolerated(PlacementView view) =>
+        view.Layout is null ? null : view.FailuresToleratedAt(now(), HasProof);
+
+    /// <summary>A member goes on reporting while its disk hangs.</summary>
+    private bool HasProof(NodeId member) => log.Membership.Proofs?.Last is { } verdict && verdict.HoldsAt(now())
+        && verdict.HasShare(member, StoreName.Objects);
 
     private ShareReport Describe(PlacementView view, HeardMember member)
     {
