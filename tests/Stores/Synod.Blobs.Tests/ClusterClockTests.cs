@@ -73,6 +73,27 @@ public sealed class ClusterClockTests
         await Assert.ThrowsAsync<BlobException>(async () => await new ClusterClock(Node).CorrectAsync(Own));
     });
 
+    [Theory]
+    [InlineData(900)]
+    [InlineData(-900)]
+    public void Two_wrong_clocks_of_five_neither_end_nor_age_an_object(int days)
+    {
+        var wrong = Own.AddDays(days);
+        var five = new ScriptedCluster(voters: 5)
+        {
+            Clock = peer => peer is null || peer == ScriptedCluster.Third ? wrong : Own,
+        };
+        five.Run(async () =>
+        {
+            var clock = new ClusterClock(five.Node);
+            Assert.Equal(Own, await clock.CompareAsync());
+            Assert.True(await clock.CorrectAsync(wrong) >= Own);
+
+            five.Answer = static (peer, _) => peer == ScriptedCluster.Third ? ChunkStatus.Done : ChunkStatus.Missing;
+            Assert.Null(await clock.CompareAsync());
+        });
+    }
+
     [Fact]
     public void A_time_counts_as_reached_only_if_two_voters_have_reached_it() => _cluster.Run(async () =>
     {

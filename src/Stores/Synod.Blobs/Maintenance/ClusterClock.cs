@@ -5,7 +5,7 @@ using Synod.Paxos;
 namespace Synod.Blobs.Maintenance;
 
 /// <summary>
-/// Compares the clocks of the voters, so that one wrong clock lets nothing expire early (decision 0056). A clock that
+/// Compares the clocks of the voters, so that a minority lets nothing expire early (decision 0056). A clock that
 /// is ahead would end objects too soon, and one that is behind would give new objects an old time.
 /// </summary>
 internal sealed class ClusterClock(BlobNode node)
@@ -41,12 +41,12 @@ internal sealed class ClusterClock(BlobNode node)
     {
         if (_last is null && node.Environment.Clock is not null && !await node.Actor.RunAsync(WaitForComparisonAsync))
         {
-            throw new BlobException(BlobFailure.Unavailable, "This node cannot compare its clock with another voter.");
+            throw new BlobException(BlobFailure.Unavailable, "This node cannot compare its clock with a majority.");
         }
         return _last is { } last && last.Late + (node.Actor.Now - last.At) is var floor && floor > own ? floor : own;
     }
 
-    /// <summary>Returns a time that two voters have reached; null if no other voter answers.</summary>
+    /// <summary>Returns a time that a majority of the clocks have reached; null if too few voters answer.</summary>
     public async Task<DateTimeOffset?> CompareAsync()
     {
         if (node.Environment.Clock is not { } clock)
@@ -55,19 +55,22 @@ internal sealed class ClusterClock(BlobNode node)
         }
         var (voters, hasEnded) = (node.Members.Voters.Voters, false);
         List<DateTimeOffset> times = [];
-        var first = new TaskCompletionSource();
-        var all = Task.WhenAll(voters.Where(voter => voter != node.Environment.Self).Select(AskAsync));
-        await Task.WhenAny(all, first.Task);
+        var others = voters.Where(voter => voter != node.Environment.Self).ToList();
+
+        // With the own clock, these answers are a majority. The learner of a single voter needs one too.
+        var answersMin = Math.Max(voters.Count / 2, Math.Min(1, others.Count));
+        var enough = new TaskCompletionSource();
+        var all = Task.WhenAll(others.Select(AskAsync));
+        await Task.WhenAny(all, enough.Task);
         await Task.WhenAny(all, node.Actor.DelayAsync(node.Options.RetryAfter));
         hasEnded = true;
-        if (times.Count == 0 && voters.Any(voter => voter != node.Environment.Self))
+        if (times.Count < answersMin)
         {
             return null;
         }
         DateTimeOffset[] sorted = [.. times.Append(clock()).Order()];
-        var second = Math.Min(1, sorted.Length - 1);
-        _last = new Comparison(sorted[second], node.Actor.Now);
-        return sorted[^(second + 1)];
+        _last = new Comparison(sorted[answersMin], node.Actor.Now);
+        return sorted[^(answersMin + 1)];
 
         async Task AskAsync(NodeId voter)
         {
@@ -75,7 +78,10 @@ internal sealed class ClusterClock(BlobNode node)
                 && RecordCodec.TryReadTicks(answer.Content) is { } time)
             {
                 times.Add(time);
-                first.TrySetResult();
+                if (times.Count == answersMin)
+                {
+                    enough.SetResult();
+                }
             }
         }
     }
@@ -90,7 +96,7 @@ internal sealed class ClusterClock(BlobNode node)
         return _last is not null;
     }
 
-    /// <param name="Late">The second earliest of the clocks. It is not behind, unless two clocks are wrong.</param>
+    /// <param name="Late">The latest clock of the earliest majority. It is behind only if all of these are.</param>
     /// <param name="At">When it was read.</param>
     private sealed record Comparison(DateTimeOffset Late, Instant At);
 }
