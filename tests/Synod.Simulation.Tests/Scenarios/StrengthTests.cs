@@ -107,6 +107,34 @@ public sealed class StrengthTests
             await AllSayAsync(tools, "");
         });
 
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_that_restarts_with_a_full_disk_is_not_ready_while_uploads_need_the_others(bool getsRoom) =>
+        Run(1, [StoreName.Objects], async (world, tools) =>
+        {
+            var member = tools.Members[0];
+            await tools.RestClientsAsync();
+            await world.Routines.DelayAsync(1000);
+            await member.TerminateAsync();
+            member.Disk.LeaveFree(400 << 20);
+            tools.Start(member);
+            await world.Routines.DelayAsync(5000);
+
+            Assert.Contains("too full for new chunks", member.Process!.State.Problem);
+
+            if (getsRoom)
+            {
+                member.Disk.LeaveFree(null);
+            }
+            else
+            {
+                tools.Members[1].Disk.LeaveFree(400 << 20);
+            }
+            await tools.ReadyAsync(member);
+        });
+
     [Fact]
     public void A_store_that_a_member_cannot_run_is_named() =>
         Run(1, [NodeWorld.Group], static async (_, tools) =>

@@ -21,6 +21,14 @@ public sealed class ChunkCopy(RegisterCopy metadata)
     /// <param name="hasCaughtUp">Whether a pass has done so since the start.</param>
     public bool AwaitsChunks(bool hasCaughtUp) => !hasCaughtUp && (metadata.IsWanted || HasShare());
 
+    /// <summary>
+    /// Whether a voter that starts with a full disk is not ready yet. A rolling restart would otherwise stop a voter
+    /// that uploads need. If they fail anyway, the node is ready, so that clients can read and delete.
+    /// </summary>
+    /// <param name="voters">All voters.</param>
+    /// <param name="full">Those with a full disk, including this one.</param>
+    internal static bool AwaitsRoom(int voters, int full) => voters - full > voters / 2;
+
     /// <summary>The present status.</summary>
     /// <param name="registers">The status of the metadata.</param>
     /// <param name="hasCaughtUp">See <see cref="AwaitsChunks"/>.</param>

@@ -42,6 +42,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
     private IDataFiles? _files;
     private ChunkFiles? _chunks;
     private long _passesSeen;
+    private volatile bool _awaitsRoom;
 
     /// <summary>Null when the chunks have the mark of this cluster. That is before the first one is stored.</summary>
     private ChunkOwner? _unmarked;
@@ -76,8 +77,17 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
 
     public BlobNode Node { get; private set; } = null!;
 
-    public StoreStatus Status =>
-        _copy.Check(_registers.Status, Node.Counters.HasCaughtUp, Node.Counters.Missing, Node.Counters.Repaired);
+    public StoreStatus Status
+    {
+        get
+        {
+            var counters = Node.Counters;
+            var status = _copy.Check(_registers.Status, counters.HasCaughtUp, counters.Missing, counters.Repaired);
+            return status.Condition == StoreCondition.Ready && _awaitsRoom
+                ? status with { Condition = StoreCondition.Incomplete, Problem = "the disk is too full for new chunks" }
+                : status;
+        }
+    }
 
     public StoreWork Work => _registers.Work;
 
@@ -211,6 +221,10 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             _unmarked.Mark(_context.Directory.Record.Identity, list, _logger);
             _unmarked = null;
         }
+        if (_awaitsRoom || !Node.Counters.HasCaughtUp)
+        {
+            _awaitsRoom = MustAwaitRoom();
+        }
         _nextTurn.Reached();
         var next = Node.Turn(now);
         _copy.WrittenUnder = Node.CompleteAt;
@@ -221,6 +235,20 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         _placement.Publish(Node.Placement.View);
         LogCompletePass(Node.Counters);
         return next;
+    }
+
+    /// <summary>With three copies, any other member can take the chunks of a full one.</summary>
+    private bool MustAwaitRoom()
+    {
+        var self = Node.Environment.Self;
+        if (_context.Board.List is not { } list || (ContentCopies)list.ContentCopies == ContentCopies.Three
+            || !list.Voters.IsVoter(self) || _chunks!.HasRoom)
+        {
+            return false;
+        }
+        var full = list.Voters.Voters.Count(
+            voter => voter == self || _context.Links.Reports.ReportsOf(voter).Any(static report => report.IsDiskFull));
+        return ChunkCopy.AwaitsRoom(list.Voters.Voters.Count, full);
     }
 
     private async Task<bool> CatchUpMetadataAsync()
