@@ -8,7 +8,8 @@ namespace Synod.Api.Etcd.Coordination;
 
 /// <summary>
 /// Renews the lease of a waiting call, because a client with one thread cannot. An open call does not prove that its
-/// client runs. So a lease that holds anything is left to the client, and the lock of a frozen holder ends.
+/// client runs. So a lease that holds a lock is left to the client, and the lock of a frozen holder ends. Data does
+/// not count, because programs of the release 0.4.0 rely on the renewal to keep it.
 /// </summary>
 internal sealed class WaiterLease(StoreAccess access, LeaseRenewals renewals, TimeProvider time, QueueEntry waiter)
 {
@@ -16,8 +17,11 @@ internal sealed class WaiterLease(StoreAccess access, LeaseRenewals renewals, Ti
     private const int RenewalsPerTtl = 3;
     private const long RenewalSecondsMax = 24 * 3600;
 
-    /// <summary>A lease with more keys counts as a holder, because each key costs a read of its queue.</summary>
-    private const int WaitingKeysMax = 64;
+    /// <summary>A lease in more queues counts as a holder, because each queue must be read.</summary>
+    private const int PlacesMax = 64;
+
+    /// <summary>A lease with more keys counts as a holder, because writes wait while its keys are listed.</summary>
+    private const int KeysMax = 10_000;
 
     /// <summary>Runs until the lease ends. The caller notices that, because the store then deletes its key.</summary>
     public async Task KeepAliveAsync(CancellationToken done)
@@ -54,20 +58,26 @@ internal sealed class WaiterLease(StoreAccess access, LeaseRenewals renewals, Ti
         {
             return null;
         }
-        var onlyWaits = lease.Keys <= WaitingKeysMax && store.KeysOfLease(lease.Id).All(key => Waits(store, key.Span));
-        return onlyWaits ? null : lease.TtlSeconds;
+        if (lease.Keys > KeysMax)
+        {
+            return lease.TtlSeconds;
+        }
+        var places = store.KeysOfLease(lease.Id).Where(key => IsOtherPlace(key.Span)).ToList();
+        return places.Count > PlacesMax || places.Exists(key => Holds(store, key.Span)) ? lease.TtlSeconds : null;
     }
 
-    /// <summary>Any key outside a queue can be a lock too: many clients lock by creating a key.</summary>
-    private bool Waits(OrderedStore store, ReadOnlySpan<byte> key)
+    private bool IsOtherPlace(ReadOnlySpan<byte> key) => !key.SequenceEqual(waiter.Key.Span)
+        && key.LastIndexOf((byte)'/') is >= 0 and var slash && QueueKeys.IsCandidate(key[(slash + 1)..], waiter.Lease);
+
+    private bool Holds(OrderedStore store, ReadOnlySpan<byte> key)
     {
-        if (key.SequenceEqual(waiter.Key.Span))
-        {
-            return true;
-        }
         var slash = key.LastIndexOf((byte)'/');
-        return slash >= 0 && QueueKeys.LeaseOf(key[(slash + 1)..]) == waiter.Lease
-            && LockQueue.Find(store, key) is { } entry && !QueueKeys.IsMark(entry.Value.Span)
-            && LockQueue.CandidatesBefore(store, key[..slash], entry.CreateRevision).Count > 0;
+        var ending = key[(slash + 1)..];
+        var place = LockQueue.Find(store, key)!;
+        var mark = QueueKeys.MarkOf(place.Value.Span, place.CreateRevision, place.ModRevision);
+        var older = LockQueue.CandidatesBefore(
+            store, key[..slash], place.CreateRevision, QueueKeys.IsShared(ending, waiter.Lease, mark));
+        return older.Count < QueueKeys.HoldersMaxOf(ending, waiter.Lease, mark)
+            && older.TrueForAll(each => older.Count < each.HoldersMax);
     }
 }

@@ -29,8 +29,14 @@ public sealed class WaiterLeaseTests : IDisposable
     [InlineData("taken/2", "", true)]
     [InlineData("free/2", "", false)]
     [InlineData("taken/2", "shared", false)]
-    [InlineData("leader", "me", false)]
-    public async Task The_member_renews_it_only_while_all_its_keys_wait(string key, string value, bool isRenewed)
+    [InlineData("taken/2", "semaphore:2", false)]
+    [InlineData("taken/2-1r", "", true)]
+    [InlineData("taken/2-1s5", "", true)]
+    [InlineData("free/2-1", "", false)]
+    [InlineData("resumed/694d7a1b2c3d4e5f", "me", false)]
+    [InlineData("status", "up", true)]
+    [InlineData("services/web", "10.0.0.1", true)]
+    public async Task The_member_renews_it_unless_it_holds_a_lock(string key, string value, bool isRenewed)
     {
         await Store.WriteAsync<LeaseGrantOutcome>(writer => writer.LeaseGrant(new LeaseGrant(Other, 100 * TtlSeconds)));
         await Store.WriteAsync<LeaseGrantOutcome>(writer => writer.LeaseGrant(new LeaseGrant(Mine, TtlSeconds)));
