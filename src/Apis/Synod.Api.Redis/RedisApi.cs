@@ -93,6 +93,7 @@ public sealed class RedisApi : IConnectionApi
         options = options with
         {
             Relay = node.Relay,
+            AgreedTime = node.AgreedTime,
             Cluster = () => ClusterMark.TextOf(node.Node.Node.Membership.List),
             OwnHost =
                 node.Options.AdvertiseClientUrls.Where(static url => url is { SocketFile: null, IsWildcard: false })
@@ -125,9 +126,9 @@ public sealed class RedisApi : IConnectionApi
     {
         ArgumentNullException.ThrowIfNull(connection);
         var channel = new ClientChannel(connection, _answers, _troubles, TimeProvider.System);
+        var clock = new CommandClock(_time, _options.AgreedTime);
         var session = new ClientSession(
-            _connections.NextId(), connection.RemoteEndPoint, connection.LocalEndPoint,
-            _time.GetUtcNow().ToUnixTimeMilliseconds())
+            _connections.NextId(), connection.RemoteEndPoint, connection.LocalEndPoint, clock.Read())
         {
             Login = new SessionLogin(_clients.LoginOf(connection), connection),
             Subscriber = new Subscriber(_answers, DropSubscriber),
@@ -137,7 +138,7 @@ public sealed class RedisApi : IConnectionApi
         };
         var served = new RedisConnection(
             channel, session, new CommandBatch(_node, _answers, _options.OrdersPipelines),
-            new PublishBatch(_publisher), _requests, _clients.Requests, _time);
+            new PublishBatch(_publisher), _requests, _clients.Requests, clock);
         await _connections.RunAsync(session, served, _subscriptions).ConfigureAwait(false);
 
         void DropSubscriber(string reason)

@@ -55,6 +55,9 @@ public sealed record RedisApiOptions
     /// <summary>Returns the mark of the cluster, for INFO.</summary>
     internal Func<string> Cluster { get; init; } = static () => "";
 
+    /// <summary>Returns the cluster's Unix milliseconds if they are known. Without it, the own clock counts.</summary>
+    internal Func<long?>? AgreedTime { get; init; }
+
     /// <summary>The users of the cluster; null allows everything to every client.</summary>
     public Authenticator? Authenticator { get; init; }
 

@@ -96,6 +96,9 @@ public sealed class HostedNode
 
     internal NodeCheckup Checkup => _life.Checkup;
 
+    /// <inheritdoc cref="TimeOfDay.Read"/>
+    internal Func<long?> AgreedTime => _life.TimeOfDay.Read;
+
     internal bool AreKeysStalled => _life.Stores.Stalls.PartOf(StoreName.Keys) != StalledPart.None;
 
     /// <inheritdoc cref="NodeHealth.Content"/>

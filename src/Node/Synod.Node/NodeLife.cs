@@ -33,11 +33,13 @@ internal sealed class NodeLife : IAsyncDisposable
         context.Links.Proofs.Standings.Set(
             context.Directory.Record.Node, new(context.Settings.LeaderPriority, IsDrained: false));
         Checkup = new NodeCheckup(context, stores.Stalls, Health);
+        TimeOfDay = new TimeOfDay(context);
         context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
         {
             Proofs.RenewIfSlow();
             context.Links.Proofs.SendStanding();
             Checkup.LogClocks();
+            TimeOfDay.Compare();
         });
         _backup = new NodeBackup(context, stores, Health);
     }
@@ -53,6 +55,8 @@ internal sealed class NodeLife : IAsyncDisposable
     public NodeHealth Health { get; }
 
     public NodeCheckup Checkup { get; }
+
+    public TimeOfDay TimeOfDay { get; }
 
     public KeysStore Keys => Context.Keys;
 

@@ -18,7 +18,7 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal sealed class RedisConnection(
     ClientChannel channel, ClientSession session, CommandBatch batch, PublishBatch published, ByteBudget requests,
-    RequestMetrics metrics, TimeProvider time)
+    RequestMetrics metrics, CommandClock clock)
 {
     /// <summary>
     /// When more than this many bytes of answers are unsent, they are sent before the next answer is written. Otherwise
@@ -196,9 +196,13 @@ internal sealed class RedisConnection(
                 session.IsClosing = true;
                 break;
             }
-            var command = _parser.Count > 0
-                ? Command.From(_parser, Received, session.Protocol, time.GetUtcNow().ToUnixTimeMilliseconds())
-                : default;
+            var command = _parser.Count > 0 ? ParsedCommand() : default;
+            if (_parser.Count > 0 && clock.IsUnfitFor(command))
+            {
+                await channel.Threads.MoveToPoolAsync();
+                await clock.WaitAsync().ConfigureAwait(false);
+                command = ParsedCommand();
+            }
             _input.Received.Consume(_parser.Consumed);
             if (_parser.Count > 0 && IsHttp(command.Arguments[0]))
             {
@@ -228,7 +232,10 @@ internal sealed class RedisConnection(
     private static bool IsHttp(ReadOnlySpan<byte> name) =>
         Ascii.EqualsIgnoreCase(name, "post"u8) || Ascii.EqualsIgnoreCase(name, "host:"u8);
 
+    private Command ParsedCommand() => Command.From(_parser, Received, session.Protocol, clock.Read());
+
     private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
+        ?? (clock.IsUnfitFor(command) ? CommandClock.Refusal : null)
         ?? (session is { Protocol: 2, Subscriber.Listening: > 0 }
             ? ChannelCommands.RefusalWhileSubscribed(command.Arguments) : null)
         ?? (!session.IsSelectRefused || CommandRights.UsesNoData(command.Arguments) ? null

@@ -20,10 +20,19 @@ internal static class ClockRules
         {
             return [];
         }
-        var sorted = known.Select(static each => each.Offset).Order().ToList();
-        var (lower, upper) = (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);
+        var (lower, upper) = MediansOf(known.Select(static each => each.Offset));
         var median = lower.Duration() < upper.Duration() ? lower : upper;
         return known.ConvertAll(each => (each.Name, each.Offset - median));
+    }
+
+    /// <summary>
+    /// The median of some clocks. Of two medians either can be wrong, so an earlier result stays while it lies between
+    /// them. Without one the lower counts, because it ends nothing early.
+    /// </summary>
+    public static TimeSpan Agreed(IEnumerable<TimeSpan> clocks, TimeSpan? earlier)
+    {
+        var (lower, upper) = MediansOf(clocks);
+        return TimeSpan.FromTicks(Math.Clamp((earlier ?? lower).Ticks, lower.Ticks, upper.Ticks));
     }
 
     public static bool IsWrong(TimeSpan ahead) => ahead.Duration() > DifferenceMax;
@@ -41,5 +50,11 @@ internal static class ClockRules
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{ahead.Duration().TotalSeconds:f1} s {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} {others}");
+    }
+
+    private static (TimeSpan Lower, TimeSpan Upper) MediansOf(IEnumerable<TimeSpan> clocks)
+    {
+        var sorted = clocks.Order().ToList();
+        return (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);
     }
 }

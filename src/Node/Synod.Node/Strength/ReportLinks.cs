@@ -31,7 +31,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     private readonly Loops _loops = new(machine, e => fault.ThreadFailed("reports", e));
 
     /// <summary>What the wall clock of this node showed when its monotonic clock was zero.</summary>
-    private TimeSpan OwnClockOrigin => machine.Time.GetUtcNow() - DateTimeOffset.UnixEpoch - Running(machine.Now);
+    public TimeSpan OwnClockOrigin => machine.Time.GetUtcNow() - DateTimeOffset.UnixEpoch - Running(machine.Now);
 
     /// <summary>The last reports of a peer that still hold.</summary>
     public IReadOnlyList<CopyReport> ReportsOf(NodeId member) =>
@@ -43,10 +43,11 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     public MemberFacts? FactsOf(NodeId member) => _peers.GetValueOrDefault(member)?.Last?.Facts;
 
     /// <summary>How far the wall clock of a peer is ahead of this node's; null if that is not known now.</summary>
-    public TimeSpan? ClockOffsetOf(NodeId member) =>
-        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor
-            ? peer.ClockOrigin - OwnClockOrigin
-            : null;
+    public TimeSpan? ClockOffsetOf(NodeId member) => ClockOriginOf(member) - OwnClockOrigin;
+
+    /// <summary>Like <see cref="OwnClockOrigin"/>, for the wall clock of a peer; null if it is not known now.</summary>
+    public TimeSpan? ClockOriginOf(NodeId member) =>
+        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor ? peer.ClockOrigin : null;
 
     /// <param name="copies">Returns the reports of all copies of this node.</param>
     /// <param name="facts">Returns its facts.</param>

@@ -1,0 +1,49 @@
+using Synod.Node.Stores;
+using Synod.Paxos;
+
+namespace Synod.Node.Checkup;
+
+/// <summary>
+/// The time on which the clocks of the voters agree, so that one wrong clock ends nothing early. It advances with the
+/// monotonic clock, so a jump of this node's wall clock does not move it. Any thread may use it.
+/// </summary>
+internal sealed class TimeOfDay(StoreContext context)
+{
+    /// <summary>The own clock counts within this difference, because the estimates of the others vary.</summary>
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(50);
+
+    private volatile Agreement? _last;
+
+    /// <summary>Unix milliseconds; null until this node has once known the clocks of a majority.</summary>
+    public long? Read()
+    {
+        if (_last is null)
+        {
+            Compare();
+        }
+        if (_last is not { } last)
+        {
+            return null;
+        }
+        var own = context.Machine.Time.GetUtcNow() - DateTimeOffset.UnixEpoch;
+        var agreed = last.Origin + (context.Machine.Now - default(Instant));
+        return ((own - agreed).Duration() <= Tolerance ? own : agreed).Ticks / TimeSpan.TicksPerMillisecond;
+    }
+
+    /// <summary>Takes the last reports. Without a majority, the earlier agreement stays.</summary>
+    public void Compare()
+    {
+        var reports = context.Links.Reports;
+        var voters = context.Board.List?.Voters.Voters ?? [];
+        var origins = voters
+            .Select(voter => voter == context.Keys.Options.Self ? reports.OwnClockOrigin : reports.ClockOriginOf(voter))
+            .OfType<TimeSpan>().ToList();
+        if (2 * origins.Count > voters.Count)
+        {
+            _last = new Agreement(ClockRules.Agreed(origins, _last?.Origin));
+        }
+    }
+
+    /// <param name="Origin">The time since 1970 at which this node's monotonic clock was zero.</param>
+    private sealed record Agreement(TimeSpan Origin);
+}

@@ -1,0 +1,48 @@
+using Synod.Api.Redis.Tests.Servers;
+
+namespace Synod.Api.Redis.Tests.Connections;
+
+/// <summary>The cluster agrees on a time in 1970, so the clock of this machine is far ahead.</summary>
+public sealed class CommandClockTests : IAsyncLifetime
+{
+    private readonly RedisUnderTest _server;
+    private int _unknownReadings;
+
+    public CommandClockTests() => _server = new()
+    {
+        Options = new() { AgreedTime = () => Interlocked.Decrement(ref _unknownReadings) < 0 ? 1_000_000 : null },
+    };
+
+    public Task InitializeAsync() => _server.InitializeAsync();
+
+    public Task DisposeAsync() => _server.DisposeAsync();
+
+    [Theory]
+    [InlineData("SET k v EXAT 9000")]
+    [InlineData("GETEX k pxat 9000000")]
+    [InlineData("EXPIREAT k 9000")]
+    [InlineData("PEXPIREAT k 9000000")]
+    [InlineData("EVAL redis.call('expireat',KEYS[1],9000) 1 k")]
+    public void An_absolute_time_waits_for_the_time_of_the_cluster_and_counts_from_it(string command)
+    {
+        using var client = new RespClient(_server.Port);
+        client.Ask("SET", "k", "v");
+        _unknownReadings = 3;
+
+        client.Ask(command.Split(' '));
+
+        Assert.Matches("^(8000|7...)$", client.Ask("TTL", "k"));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Without_that_time_only_such_commands_are_refused()
+    {
+        _unknownReadings = int.MaxValue;
+        using var client = new RespClient(_server.Port);
+
+        Assert.Equal("+OK", client.Ask("SET", "k", "v", "EX", "9000"));
+        Assert.StartsWith("-CLUSTERDOWN", client.Ask("EXPIREAT", "k", "9000"), StringComparison.Ordinal);
+        Assert.Equal("1", client.Ask("EXISTS", "k"));
+    }
+}
