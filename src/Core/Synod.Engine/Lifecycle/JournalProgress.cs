@@ -31,6 +31,10 @@ internal readonly record struct JournalProgress(
     /// </summary>
     public bool Replaces(in JournalProgress seen) => !IsSameJournal(seen) || (UpTo > seen.UpTo && !IsBehind(seen));
 
+    /// <summary>Whether two runs have written a record with the same number, so that one of them is lost.</summary>
+    public bool Overlaps(in JournalProgress other) =>
+        IsSameJournal(other) && Run != other.Run && UpTo > other.From && other.UpTo > From;
+
     public static bool IsReport(ReadOnlySpan<byte> packet) => PacketStart.TopicOf(packet) == MemberTopic.Progress;
 
     /// <summary>Encodes a report. It has a checksum, because it is also stored without a sync.</summary>
@@ -72,6 +76,9 @@ internal readonly record struct JournalProgress(
         }
         return !r.IsBad && Crc32C.Of(bytes[..r.Position]) == r.U32() && !r.IsBad ? entries : null;
     }
+
+    /// <summary>The bytes that <see cref="Write"/> needs for so many entries.</summary>
+    public static int LengthOf(int entries) => 10 + (56 * entries);
 
     private bool IsSameJournal(in JournalProgress other) =>
         (Origin, Member, Store, Directory) == (other.Origin, other.Member, other.Store, other.Directory);

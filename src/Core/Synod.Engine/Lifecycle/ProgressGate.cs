@@ -84,7 +84,10 @@ public sealed class ProgressGate(ProgressLedger ledger)
                 || (tells && link.Up.Lane == PeerLane.Control && ledger.NeedsNews(link.Up.From)))
             {
                 link.IsReportDue = false;
-                (due ??= []).Add((link.Up.From, link.Up.Lane, ledger.ReportFor(link.Up.From)));
+
+                // A higher position would replace the peer's evidence before this node has judged it.
+                var report = ledger.ReportFor(link.Up.From, showsPositions: link.IsOpen && ledger.WentBack is null);
+                (due ??= []).Add((link.Up.From, link.Up.Lane, report));
             }
         }
         return due ?? (IReadOnlyList<(NodeId, PeerLane, byte[])>)[];

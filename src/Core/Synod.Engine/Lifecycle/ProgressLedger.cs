@@ -15,8 +15,11 @@ namespace Synod.Engine.Lifecycle;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> members)
 {
-    /// <summary>The most bytes that <see cref="TakeUnsaved"/> returns: 56 for each of the most members.</summary>
+    /// <summary>The most bytes that <see cref="TakeUnsaved"/> returns: 56 for each member and each own run.</summary>
     public const int SavedBytesMax = 8192;
+
+    /// <summary>So many earlier runs fit into the saved bytes beside the most members.</summary>
+    private const int EarlierRunsMax = 40;
 
     private sealed class Store(StoreName name, DataIdentity directory)
     {
@@ -25,8 +28,12 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
 
         /// <summary>The entry of this node exists only after its journal was found to be behind.</summary>
         public readonly SortedList<NodeId, JournalProgress> Seen = [];
+
+        /// <summary>The earlier runs of this node, oldest first. Some can be missing, or have come further.</summary>
+        public JournalProgress[] Earlier = [];
         public ulong? From;
         public ulong UpTo;
+        public ulong SavedUpTo;
         public bool IsUnsaved;
     }
 
@@ -46,7 +53,7 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
         IsOldCopy = store == StoreName.Keys,
     };
 
-    /// <summary>Whether <see cref="TakeUnsaved"/> has bytes for any store.</summary>
+    /// <summary>Whether a save is due. The own progress alone waits for the next one.</summary>
     public bool HasUnsaved => _stores.Values.Any(static store => store.IsUnsaved);
 
     /// <summary>What has happened to a store that <see cref="WentBack"/>, as a phrase that follows "the".</summary>
@@ -65,29 +72,41 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
             return; // A group opens again within the same run.
         }
         var opened = _stores[store.Number] = new Store(store, directory);
-        foreach (var entry in JournalProgress.Read(saved) ?? [])
+        if (JournalProgress.Read(saved) is not { } seen)
+        {
+            return;
+        }
+        foreach (var entry in seen)
         {
             opened.Seen[entry.Member] = entry;
         }
+        opened.Earlier = JournalProgress.Read(saved[JournalProgress.LengthOf(seen.Length)..]) ?? [];
     }
 
     /// <summary>The journal of a store is durable up to this record. The first call marks its start.</summary>
     public void Synced(StoreName store, ulong upTo)
     {
         var own = _stores[store.Number];
-        own.From ??= upTo;
+        if (own.From is null)
+        {
+            Begin(own, upTo);
+        }
         own.UpTo = Math.Max(own.UpTo, upTo);
     }
 
     /// <summary>The report for a peer: how far this node has come, and how far it has seen that peer.</summary>
-    public byte[] ReportFor(NodeId peer)
+    public byte[] ReportFor(NodeId peer) => ReportFor(peer, showsPositions: true);
+
+    /// <summary>A report without positions does not replace what the peer remembers of this node.</summary>
+    internal byte[] ReportFor(NodeId peer, bool showsPositions)
     {
         List<JournalProgress> entries = [];
         foreach (var store in _stores.Values)
         {
             if (members() is { } list && store.From is not null)
             {
-                entries.Add(OwnOf(store, list.Origin));
+                var own = OwnOf(store, list.Origin);
+                entries.Add(showsPositions ? own : own with { From = 0, UpTo = 0 });
             }
         }
         foreach (var store in _stores.Values)
@@ -154,14 +173,32 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
     /// <summary>Returns the bytes to keep in the directory of a store; null if they have not changed.</summary>
     public byte[]? TakeUnsaved(StoreName store)
     {
-        if (_stores[store.Number] is not { IsUnsaved: true } changed)
+        var changed = _stores[store.Number];
+        if (!changed.IsUnsaved && changed.SavedUpTo == changed.UpTo)
         {
             return null;
         }
         changed.IsUnsaved = false;
+        changed.SavedUpTo = changed.UpTo;
         var list = members();
-        return JournalProgress.Write(
+        var seen = JournalProgress.Write(
             [.. changed.Seen.Values.Where(entry => entry.Member == self || list?.Find(entry.Member) is not null)]);
+        JournalProgress[] present = list is not null && changed.From is not null ? [OwnOf(changed, list.Origin)] : [];
+
+        // The release 0.4.0 ignores the second report.
+        return [.. seen, .. JournalProgress.Write([.. changed.Earlier, .. present])];
+    }
+
+    /// <summary>The saved runs can be newer than a copied journal. They must not overlap the run that begins.</summary>
+    private static void Begin(Store store, ulong start)
+    {
+        store.From = start;
+        store.SavedUpTo = start;
+        store.Earlier =
+        [
+            .. store.Earlier.Select(earlier => earlier with { UpTo = Math.Min(earlier.UpTo, start) })
+                .Where(static earlier => earlier.UpTo > earlier.From).TakeLast(EarlierRunsMax),
+        ];
     }
 
     /// <summary>A claim of a peer, or the saved verdict, that names records which the store lacks.</summary>
@@ -181,7 +218,22 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
         return store.Seen.TryGetValue(self, out var verdict) && IsAhead(verdict) ? verdict : null;
 
         // A directory without a list can be a copy from before the founding. Its identity is evidence enough.
-        bool IsAhead(in JournalProgress claim) => OwnOf(store, origin ?? claim.Origin).IsBehind(claim);
+        bool IsAhead(in JournalProgress claim) => OwnOf(store, origin ?? claim.Origin).IsBehind(claim)
+            || (claim.Run != run && claim.Origin == origin && claim.Directory == store.Directory
+                && HasOverwritten(store, claim));
+    }
+
+    /// <summary>After a further restart, only the earlier runs show that the records of a claim were lost.</summary>
+    private static bool HasOverwritten(Store store, in JournalProgress claim)
+    {
+        foreach (ref readonly var earlier in store.Earlier.AsSpan())
+        {
+            if (earlier.Overlaps(claim))
+            {
+                return true;
+            }
+        }
+        return false;
     }
 
     private JournalProgress OwnOf(Store store, ulong origin) =>

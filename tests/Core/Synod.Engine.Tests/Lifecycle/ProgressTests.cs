@@ -46,6 +46,50 @@ public sealed class ProgressTests
         Assert.Equal(Store, node.WentBack);
     }
 
+    [Theory]
+    [InlineData(50, true)]
+    [InlineData(100, true)]
+    [InlineData(199, true)]
+    [InlineData(200, false)]
+    public void It_is_also_found_after_further_restarts(ulong copied, bool wentBack)
+    {
+        var witness = Witness();
+        var node = Start(First, 400, saved: RunOf(300, 400, RunOf(copied, 300)));
+        Tell(witness, Second, node, First);
+        Assert.Equal(wentBack ? Store : null, node.WentBack);
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(90)] // The file has missed the last records.
+    public void A_run_that_the_file_has_missed_is_no_evidence(ulong savedUpTo)
+    {
+        var node = Start(First, 300, saved: RunOf(200, 300, RunOf(0, savedUpTo)));
+        Tell(Witness(), Second, node, First);
+        Assert.Null(node.WentBack);
+    }
+
+    [Fact]
+    public void The_first_report_on_a_link_erases_no_evidence()
+    {
+        var witness = Witness();
+        var gate = new ProgressGate(Start(First, 300, saved: RunOf(100, 300)));
+        gate.Take(Up(PeerLane.Control));
+        witness.Take(First, new DataIdentity(1), Assert.Single(gate.TakeDue(default)).Report);
+        Assert.Null(gate.Take(Frame(PeerLane.Control, witness.ReportFor(First))));
+    }
+
+    [Fact]
+    public void The_runs_fit_into_the_file_beside_the_most_members()
+    {
+        var saved = RunOf(0, 1);
+        for (var record = 1UL; record < 100; record++)
+        {
+            saved = RunOf(record, record + 1, saved);
+        }
+        Assert.True(saved.Length + JournalProgress.LengthOf(Configuration.MembersMax) <= ProgressLedger.SavedBytesMax);
+    }
+
     [Fact]
     public void A_late_report_does_not_lower_what_a_peer_remembers()
     {
@@ -62,7 +106,7 @@ public sealed class ProgressTests
     {
         var saved = Witness().TakeUnsaved(Store)!;
         Assert.Equal(Store, VerdictOn(100, Start(Second, 0, saved: [.. saved, 0, 0, 7])));
-        for (var at = 0; at < saved.Length; at++)
+        for (var at = 0; at < JournalProgress.LengthOf(1); at++)
         {
             byte[] torn = [.. saved];
             torn[at] ^= 0x40;
@@ -217,6 +261,14 @@ public sealed class ProgressTests
         ledger.Synced(Store, lastRecord);
         ledger.Judge();
         return ledger;
+    }
+
+    /// <summary>The file of member 1 after a run that no peer has seen.</summary>
+    private byte[] RunOf(ulong from, ulong upTo, byte[]? saved = null)
+    {
+        var node = Start(First, from, saved: saved);
+        node.Synced(Store, upTo);
+        return node.TakeUnsaved(Store) ?? [];
     }
 
     /// <summary>Member 2, which has seen member 1 go from record 100 to record 200.</summary>
