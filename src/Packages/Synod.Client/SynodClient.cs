@@ -39,6 +39,10 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
         {
             RequiresLeader = true,
         };
+        if (options.Connections is null && _etcd.Endpoints.Count() > 1)
+        {
+            _etcd.StayInOneCluster();
+        }
         var requests = Requests = new Requests(_etcd, options);
         _disposed = new Lazy<Task>(CloseAsync);
         _leases = new LeaseStore(requests);

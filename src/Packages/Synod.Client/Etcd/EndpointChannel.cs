@@ -21,6 +21,31 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
 
     public Uri Endpoint { get; } = endpoint;
 
+    /// <summary>Runs before each request with its time limit, and throws to refuse it.</summary>
+    public Func<TimeSpan, CancellationToken, Task>? Guard { get; set; }
+
+    /// <summary>Asks without the <see cref="Guard"/>. A server without a leader fails.</summary>
+    /// <returns>0 if the server refuses the question, as a proxy may do.</returns>
+    public async Task<ulong> ClusterIdAsync()
+    {
+        try
+        {
+            return await TranslateAsync(
+                async () =>
+                {
+                    var headers = await LogInAsync(requiresLeader: true, timeout, default).ConfigureAwait(false);
+                    using var call = new Cluster.ClusterClient(_channel)
+                        .MemberListAsync(new MemberListRequest(), headers, DateTime.UtcNow + timeout);
+                    return (await call.ConfigureAwait(false)).Header?.ClusterId ?? 0;
+                },
+                default).ConfigureAwait(false);
+        }
+        catch (EtcdException e) when (!e.IsServerFailure)
+        {
+            return 0;
+        }
+    }
+
     public Task<LeaseKeepAliveResponse> KeepAliveAsync(long lease, TimeSpan limit, CancellationToken cancellation) =>
         TranslateAsync(
             async () =>
@@ -131,8 +156,17 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         }
     }
 
-    /// <summary>Logs in if that is needed. After a failure the request itself has not been sent.</summary>
     private async ValueTask<Metadata?> HeadersAsync(bool requiresLeader, TimeSpan limit, CancellationToken cancellation)
+    {
+        if (Guard is not null)
+        {
+            await Guard(limit, cancellation).ConfigureAwait(false);
+        }
+        return await LogInAsync(requiresLeader, limit, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Logs in if that is needed. After a failure the request itself has not been sent.</summary>
+    private async ValueTask<Metadata?> LogInAsync(bool requiresLeader, TimeSpan limit, CancellationToken cancellation)
     {
         var headers = requiresLeader ? s_requiresLeader : null;
         try

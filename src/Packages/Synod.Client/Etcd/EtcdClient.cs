@@ -14,6 +14,9 @@ internal sealed class EtcdClient : IDisposable
     // An established watch survives the restart of a whole cluster: it tries all endpoints at least this many times.
     private const int WatchRoundsMax = 30;
 
+    // A proxy for gRPC may never answer a page. The first request must still have time after that wait.
+    private const int PagesPerTimeout = 4;
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);
@@ -56,6 +59,16 @@ internal sealed class EtcdClient : IDisposable
 
     /// <summary>The endpoints, in order of preference.</summary>
     public IEnumerable<Uri> Endpoints => _channels.Select(channel => channel.Endpoint);
+
+    /// <summary>Keeps all requests within the <see cref="HomeCluster"/>. Call it before the first one.</summary>
+    public void StayInOneCluster()
+    {
+        var home = new HomeCluster([.. Endpoints], index => NameAtAsync(_channels[index]));
+        foreach (var (index, channel) in _channels.Index())
+        {
+            channel.Guard = (limit, cancellation) => home.AdmitAsync(index, limit, cancellation);
+        }
+    }
 
     /// <summary>Reads a range of keys.</summary>
     public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation) =>
@@ -101,11 +114,11 @@ internal sealed class EtcdClient : IDisposable
     /// Reads a JSON page at exactly this endpoint. The result is null if the page or a field is missing.
     /// </summary>
     internal async Task<T?> ReadPageAsync<T>(
-        Uri endpoint, string path, Func<JsonElement, T?> read, CancellationToken cancellation)
+        Uri endpoint, string path, Func<JsonElement, T?> read, CancellationToken cancellation, TimeSpan? limit = null)
         where T : class
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(_timeout);
+        deadline.CancelAfter(limit ?? _timeout);
         try
         {
             var page = await _http.GetByteArrayAsync(new Uri(_credentials.AddressOf(endpoint), path), deadline.Token)
@@ -269,6 +282,15 @@ internal sealed class EtcdClient : IDisposable
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, bool isChange, CancellationToken cancellation,
         Func<TimeSpan>? timeout = null) =>
         TryAllAsync(channel => channel.CallAsync(method, cancellation, timeout?.Invoke(), RequiresLeader), isChange);
+
+    private async Task<ClusterName> NameAtAsync(EndpointChannel channel)
+    {
+        var id = await channel.ClusterIdAsync().ConfigureAwait(false);
+        var mark = await ReadPageAsync(
+            channel.Endpoint, "/identity", static page => page.GetProperty("cluster").GetString(), default,
+            _timeout / PagesPerTimeout).ConfigureAwait(false);
+        return new ClusterName(id, mark?.Contains('/', StringComparison.Ordinal) == true ? mark : null);
+    }
 
     private SocketsHttpHandler CreateConnections(TimeSpan timeout) => new()
     {

@@ -1,0 +1,133 @@
+using Grpc.Core;
+
+namespace Synod.Client.Etcd;
+
+/// <summary>The cluster of a server.</summary>
+/// <param name="Id">Clusters with equal settings share it; 0 if the server does not tell it.</param>
+/// <param name="Mark">Differs with each founding and restore; null for etcd and the release 0.4.0.</param>
+internal sealed record ClusterName(ulong Id, string? Mark)
+{
+    public bool Contradicts(ClusterName other) => (Id != 0 && other.Id != 0 && Id != other.Id)
+        || (Mark is not null && other.Mark is not null && Mark != other.Mark);
+
+    public override string ToString() => Mark ?? $"{Id:x}";
+}
+
+/// <summary>
+/// Keeps a client with the cluster that has answered first. An endpoint is foreign if it has served another cluster at
+/// the same time. A cluster that only appears afterwards is taken for the restored one, and an endpoint that was
+/// admitted once stays so. Any thread may use it.
+/// </summary>
+/// <param name="endpoints">The servers.</param>
+/// <param name="ask">It throws an <see cref="EtcdException"/> for a server that is silent or has no leader.</param>
+internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<ClusterName>> ask)
+{
+    private readonly Lock _deciding = new();
+
+    /// <summary>The last check of each endpoint, with its refusal. Concurrent requests share it.</summary>
+    private readonly Task<EtcdException?>?[] _checks = new Task<EtcdException?>?[endpoints.Count];
+    private readonly HashSet<int> _admitted = [];
+    private readonly HashSet<int> _foreign = [];
+    private ClusterName? _home;
+
+    /// <summary>Call it before each request.</summary>
+    /// <exception cref="EtcdException">The endpoint is foreign, or cannot tell now.</exception>
+    public async Task AdmitAsync(int endpoint, TimeSpan limit, CancellationToken cancellation)
+    {
+        try
+        {
+            if (await CheckOf(endpoint, homeServes: false).WaitAsync(limit, cancellation).ConfigureAwait(false)
+                is { } refusal)
+            {
+                throw new EtcdException(refusal.Status, RequestOutcome.NotDone, refusal.Message);
+            }
+        }
+        catch (TimeoutException)
+        {
+            throw new EtcdException(StatusCode.DeadlineExceeded, RequestOutcome.NotDone, FormattableString.Invariant(
+                $"{endpoints[endpoint].Authority}: no answer within {limit.TotalSeconds:0.###} s"));
+        }
+    }
+
+    private Task<EtcdException?> CheckOf(int endpoint, bool homeServes)
+    {
+        lock (_deciding)
+        {
+            if (_checks[endpoint] is { } last && (!last.IsCompleted || _admitted.Contains(endpoint)))
+            {
+                return last;
+            }
+            return StartCheck(endpoint, homeServes);
+        }
+    }
+
+    private Task<EtcdException?> StartCheck(int endpoint, bool homeServes) =>
+        _checks[endpoint] = Task.Run(() => CheckAsync(endpoint, homeServes));
+
+    private async Task<EtcdException?> CheckAsync(int endpoint, bool homeServes)
+    {
+        var (name, failure) = await TryAskAsync(endpoint).ConfigureAwait(false);
+        if (name is null)
+        {
+            return failure;
+        }
+        int[] witnesses;
+        lock (_deciding)
+        {
+            if (_home is null)
+            {
+                Settle(endpoint, name);
+                return null;
+            }
+            witnesses = _home.Contradicts(name) ? [.. _admitted] : [];
+        }
+        // After a restore, the admitted endpoints have the new name too.
+        var answers = await Task.WhenAll(witnesses.Select(TryAskAsync)).ConfigureAwait(false);
+        var serving = answers.Select(static answer => answer.Name).OfType<ClusterName>().ToList();
+        lock (_deciding)
+        {
+            var fits = !_home.Contradicts(name) || serving.Contains(name);
+            if (!fits && (homeServes || serving.Count > 0 || _foreign.Contains(endpoint)))
+            {
+                _foreign.Add(endpoint);
+                return new EtcdException(
+                    StatusCode.Unavailable, RequestOutcome.NotDone,
+                    $"{endpoints[endpoint].Authority}: it belongs to the cluster {name}, but this client uses the "
+                    + $"cluster {_home}. Check the endpoints");
+            }
+            _admitted.Add(endpoint);
+            if (_home.Id == 0 || _home.Contradicts(name) || name.Mark is not null)
+            {
+                _home = name;
+            }
+            return null;
+        }
+    }
+
+    /// <summary>Checks all endpoints now, because the home may be down when the client needs one of them.</summary>
+    private void Settle(int first, ClusterName name)
+    {
+        _home = name;
+        _admitted.Add(first);
+        for (var other = 0; other < endpoints.Count; other++)
+        {
+            _ = CheckOf(other, homeServes: true);
+        }
+    }
+
+    private async Task<(ClusterName? Name, EtcdException? Failure)> TryAskAsync(int endpoint)
+    {
+        try
+        {
+            return (await ask(endpoint).ConfigureAwait(false), null);
+        }
+        catch (EtcdException e)
+        {
+            return (null, e);
+        }
+        catch (ObjectDisposedException e)
+        {
+            return (null, new EtcdException(StatusCode.Unavailable, RequestOutcome.NotDone, e.Message));
+        }
+    }
+}
