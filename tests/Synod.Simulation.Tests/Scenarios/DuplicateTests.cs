@@ -49,6 +49,36 @@ public sealed class DuplicateTests
                     && finding.Problem.Contains(second.Url.Host, StringComparison.Ordinal));
         });
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    public void A_copy_without_a_route_to_the_original_waits_too(int place, bool isEmpty) =>
+        Run(1, [], options: new(), script: async (world, tools) =>
+        {
+            var original = tools.Members[place];
+            var identity = original.Process!.Record.Identity;
+            var second = CopyOf(original, tools);
+            if (isEmpty)
+            {
+                second.Wipe();
+            }
+            world.Network[second.Index, original.Index].IsCut = true;
+            world.Network[original.Index, second.Index].IsCut = true;
+
+            second.Start();
+            await world.Routines.DelayAsync(15_000);
+            original.Stop();
+            await world.Routines.DelayAsync(8000);
+
+            Assert.Equal(identity, OperatorTools.EntryOf(original.Settings.Name, tools.List)!.Identity);
+            Assert.False(second.Process is { IsServing: true });
+            Assert.Contains(tools.Members[1].Process!.Life.Checkup.Findings, static each => each.Check == "duplicate");
+            tools.Start(original);
+            await tools.ReadyAsync(tools.Members);
+            second.Stop();
+        });
+
     [Fact]
     public void A_copy_that_has_started_while_the_original_was_down_gives_way_to_it() =>
         Run(1, [], options: new(), script: static async (_, tools) =>

@@ -1,3 +1,4 @@
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
@@ -15,6 +16,10 @@ namespace Synod.Node.Cluster;
 internal sealed class AddressCheck(NodeSetup setup, ClusterInquiry inquiry, DirectoryRecord record, NodeFault fault)
     : IAsyncDisposable
 {
+    /// <summary>The last reports of a process that has ended can arrive late, so one rise proves nothing.</summary>
+    private const int RisesMin = 3;
+
+    private static readonly TimeSpan RiseWithin = ProgressGate.RepeatEvery * 1.5;
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarnEvery = TimeSpan.FromSeconds(30);
 
@@ -44,7 +49,14 @@ internal sealed class AddressCheck(NodeSetup setup, ClusterInquiry inquiry, Dire
         }
         _claim = _claim with { Run = _machine.NextRandom() | 1 };
         using var patience = new Deadline(_machine, setup.Settings.ElectionTimeout, cancellation);
-        if (await AskAsync(address, patience.Token) == Holder.OtherProcess)
+        var counting = CountReportsAsync(cancellation);
+        var holder = await AskAsync(address, patience.Token);
+        var reports = await counting;
+        if (holder == Holder.Unknown)
+        {
+            holder = await AskPeersAsync(reports, cancellation);
+        }
+        if (holder == Holder.OtherProcess)
         {
             await WaitAsync(address, cancellation);
         }
@@ -96,11 +108,42 @@ internal sealed class AddressCheck(NodeSetup setup, ClusterInquiry inquiry, Dire
         {
             return Holder.Unknown;
         }
-        if (setup.Settings.Discovery is not null && answer.Directory != _claim.Directory)
+        if (IsOtherInstance(answer.Directory))
         {
-            return Holder.Unknown; // A new instance can get both the address and the number of a removed one.
+            return Holder.Unknown;
         }
         return answer.Run == _claim.Run ? Holder.ThisProcess : Holder.OtherProcess;
+    }
+
+    /// <summary>With discovery, a new instance can get both the address and the number of a removed one.</summary>
+    private bool IsOtherInstance(ulong directory) =>
+        setup.Settings.Discovery is not null && directory != _claim.Directory;
+
+    /// <summary>Finds an original to which this process has no route: its reports keep reaching the peers.</summary>
+    private async Task<Holder> AskPeersAsync(ulong[] reports, CancellationToken cancellation)
+    {
+        for (var rises = 0; reports.Any(static count => count > 0); rises++)
+        {
+            if (rises == RisesMin)
+            {
+                return Holder.OtherProcess;
+            }
+            await _machine.DelayAsync(RiseWithin, cancellation);
+            var later = await CountReportsAsync(cancellation);
+            reports = [.. reports.Zip(later, static (before, now) => before > 0 && now > before ? now : 0)];
+        }
+        return Holder.Unknown;
+    }
+
+    /// <summary>For each peer, the reports on its link to this member.</summary>
+    private async Task<ulong[]> CountReportsAsync(CancellationToken cancellation)
+    {
+        using var patience = new Deadline(_machine, setup.Settings.ElectionTimeout, cancellation);
+        var peers = ClusterInquiry.AddressesOf(_members.Where(each => each.Id != record.Node).Select(inquiry.Locate));
+        var answers = await Task.WhenAll(
+            peers.Select(peer => inquiry.AskAsync(peer, LinkedProcesses.QuestionOf(_claim), patience.Token)));
+        var links = answers.Select(static answer => LinkedProcesses.Read(answer.Bytes));
+        return [.. links.Select(link => IsOtherInstance(link.Directory) ? 0 : link.Reports)];
     }
 
     /// <summary>

@@ -24,6 +24,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     private readonly NodeFault _nodeFault;
     private readonly Lock _deciding = new();
     private readonly ProgressFiles _files;
+    private readonly LinkedProcesses _linked;
     private readonly Loops _loops;
     private Action<string>? _fault;
     private bool _isStarted;
@@ -38,6 +39,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
         _members = members;
         _nodeFault = fault;
         _files = new ProgressFiles(machine, TakeUnsaved, log);
+        _linked = new LinkedProcesses(members);
         _loops = new Loops(machine, e => fault.Raise($"the progress of the journals cannot be reported: {e}"));
         _ledger = new ProgressLedger(self, machine.NextRandom(), members);
         _gate = new ProgressGate(_ledger);
@@ -90,7 +92,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     {
         lock (_deciding)
         {
-            return _ledger.Answer(inquiry);
+            return _ledger.Answer(inquiry) ?? _linked.Answer(inquiry);
         }
     }
 
@@ -160,6 +162,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
             {
                 return true;
             }
+            _linked.Take(e);
             PeerEvent? passed;
             lock (_deciding)
             {
