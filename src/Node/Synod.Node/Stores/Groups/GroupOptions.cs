@@ -53,6 +53,7 @@ public sealed record GroupOptions
     /// For a state that gives clients growing numbers: skips so many of them. A recovery calls it and skips slots too,
     /// because the lost members can have used both. A restore skips only slots. Null leaves the group as it is.
     /// If such a group is added after a restore or a recovery, its slots begin above the earlier numbers too.
+    /// The command <c>synod recover</c> lacks the code of an application, so pass the group to <c>RecoveredNumbers</c>.
     /// </summary>
     public Action<IStateMachine, long>? SkipNumbers { get; init; }
 
