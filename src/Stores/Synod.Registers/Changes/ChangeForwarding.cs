@@ -86,6 +86,33 @@ internal sealed class ChangeForwarding(
             && MayMoveLongValue(key, rival, out _) && !IsQuickerWithout(key, rival);
     }
 
+    /// <summary>
+    /// Declines the changes of a peer that has outbid the round for them. That peer has probably taken them back, and
+    /// the two nodes would keep outbidding each other for the same changes. Call it between two rounds.
+    /// </summary>
+    public void ReturnToRival(KeyProposer key)
+    {
+        var promised = context.Acceptor.Peek(key.Key.Span).Promised;
+        if (promised <= key.Proposer.Ballot)
+        {
+            return;
+        }
+        foreach (ref readonly var change in key.Pending)
+        {
+            // A change that has arrived since the Prepare can be newer than the peer's ballot.
+            if (change is not { IsChange: true, Request: null, PrecedesPrepare: true }
+                || change.Id.Node != promised.Node)
+            {
+                return;
+            }
+        }
+        foreach (ref readonly var change in key.Pending)
+        {
+            endings.SendOutcome(change, ChangeStatus.Declined, default);
+        }
+        key.RemoveFirst(key.Pending.Length);
+    }
+
     /// <summary>Repeats a change that was forwarded as a patch, because the peer lacks the base.</summary>
     public void ForwardWhole(KeyProposer key, ulong sequence)
     {
@@ -143,9 +170,9 @@ internal sealed class ChangeForwarding(
     /// <summary>A long value can cross the link in both phases of a round, and the peer is silent then.</summary>
     private bool MayMoveLongValue(KeyProposer key, NodeId peer, out TimeSpan waited)
     {
-        // A message to the peer needs one round trip, and its round a second one.
+        // A message to the peer needs one round trip, and each phase of its round another one.
         var delay = context.Links.DelayOf(peer, Contracts.PeerLane.Data);
-        waited = context.Now - key.WaitsSince - (delay.RoundTrip * 2) - delay.Progress;
+        waited = context.Now - key.WaitsSince - (delay.RoundTrip * 3) - delay.Progress;
         return delay.Progress > TimeSpan.Zero
             && (waited < context.Options.RequestTimeout / 2 || LongTransfers.AreNeeded(context, key));
     }

@@ -27,8 +27,8 @@ internal enum ChangeStatus : byte
     Overtaken = 4,
 
     /// <summary>
-    /// It did not happen: the node that received the forwarded change has no room, or the register has no earlier
-    /// change of the node that forwarded it.
+    /// The node that forwarded the change must propose it itself, and it may have happened. The receiver has no room,
+    /// was outbid by that node, or finds no earlier change of that node in the register.
     /// </summary>
     Declined = 5,
 

@@ -3,7 +3,7 @@ using Synod.Registers.Core;
 namespace Synod.Registers.Changes;
 
 /// <summary>
-/// Chooses the kind of a round for each of its steps. A repair becomes an ordinary round as soon as another request
+/// Chooses the kind of a round for each of its steps. A repair begins again as an ordinary round when another request
 /// waits for the same register. That is safe, because both kinds have the same phases and quorums.
 /// </summary>
 internal sealed class RoundKinds(RegisterContext context, ChangeApplication application)

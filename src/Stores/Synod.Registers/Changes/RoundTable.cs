@@ -28,6 +28,12 @@ internal sealed class RoundTable(RegisterContext context)
             proposer.Begin(key, hash);
             _keys.Add(proposer);
         }
+        else if (!change.IsRepair && proposer.Stage != Stage.Idle && proposer.IsRepair)
+        {
+            // The messages of a repair wait behind long values, and a refused repair rests for several round trips.
+            proposer.Proposer.Abandon();
+            Queue(proposer);
+        }
         proposer.Add(change);
         if (proposer.Stage == Stage.Idle)
         {

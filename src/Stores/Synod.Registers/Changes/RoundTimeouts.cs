@@ -16,6 +16,10 @@ internal sealed class RoundTimeouts(
         {
             phases.Restart(key); // The proposed value contains a change whose request has timed out.
         }
+        if (key.Stage == Stage.BackingOff)
+        {
+            forwarding.ReturnToRival(key);
+        }
         if (key.Pending.Length == 0)
         {
             table.Release(key);
