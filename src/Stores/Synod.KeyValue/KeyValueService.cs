@@ -34,6 +34,7 @@ internal sealed class KeyValueService : StateMachineService
     private LeaseKeeper _leases = null!;
     private AutoCompactor _compactor = null!;
     private StoreQuota _quota = null!;
+    private AbandonedAlarms _abandoned = null!;
     private IdleRelease _release = null!;
 
     /// <summary>Null without a log, as during a recovery, because no value may go without its name.</summary>
@@ -88,6 +89,7 @@ internal sealed class KeyValueService : StateMachineService
             _options.StoreBytesGranted ?? (() => _options.StoreBytesMax), self.PublicId, SubmitAsRoot,
             revision => _observer?.CompactedForQuota(revision), _options.TotalBytesMax,
             _options.Compaction.KeepsEverything);
+        _abandoned = new AbandonedAlarms(SubmitAsRoot);
         _release = new IdleRelease(SubmitAsRoot);
         _loss = _observer is null ? null : new ValueLoss(SubmitAsRoot, _observer.ValueFileFailed);
         Readers = new SnapshotReaders(_options, host);
@@ -162,6 +164,7 @@ internal sealed class KeyValueService : StateMachineService
         _compactor.Turn(now, isLeader, _store);
         _loss?.Turn(now, isLeader, _store);
         TurnQuota(now, isLeader);
+        _abandoned.Turn(now, isLeader, _store.Alarms, ((StateMachineNode)_host).Membership);
         ShowAlarms();
         return hasMore ? now : Instant.Min(next, now + (Room == CommandRoom.Soon ? RoomTick : IdleTick));
     }
