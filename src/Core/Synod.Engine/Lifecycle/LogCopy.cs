@@ -53,7 +53,9 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
         }
         if (!status.Serving)
         {
-            return Incomplete("waits for the other members to admit and fill this copy");
+            return Incomplete(IsNew()
+                ? "is new, and begins when all voters run with it; start them, or remove a dead one and restart"
+                : "waits for the other members to admit and fill this copy");
         }
         var hasRead = Volatile.Read(ref _readAtRecord) <= node.Records.Durable;
         if (status.IsStalled || (status.Leader == NodeId.None && !(hasRead && ExpectsLeader())))
@@ -74,6 +76,10 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
             : CountsRemovedVoter(board) ? Incomplete("still counts the vote of a removed member that is down")
             : new StoreStatus(store, StoreCondition.Ready);
     }
+
+    /// <summary>Whether the cluster has a leader, and no connected member has data of this log.</summary>
+    private bool IsNew() => !WasActive && node.Membership is { List: null, Followed: { RecentView: not null } first }
+        && !first.Catalogue.Stores.Contains(store);
 
     /// <summary>
     /// An election follows each change of members, and each leader that steps aside. Otherwise an overload would make
