@@ -11,7 +11,7 @@ internal sealed class SnapshotDownload(
 {
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The longest wait for an absent peer. Without that peer, writes may wait for this fetch.</summary>
+    /// <summary>The longest wait for an absent peer, while the quorum does not need this node.</summary>
     private static readonly TimeSpan InterruptionMax = TimeSpan.FromSeconds(10);
 
     private const int SilencesMax = 8;
@@ -90,7 +90,11 @@ internal sealed class SnapshotDownload(
     }
 
     /// <returns>False if the peer has been silent too often and too long.</returns>
-    public bool TryExcuseSilence(Instant now) => ++_silences < SilencesMax || IsWorthWaiting(now);
+    public bool TryExcuseSilence(Instant now, bool isUrgent)
+    {
+        _silences++;
+        return _silences < SilencesMax || (!isUrgent && IsWorthWaiting(now));
+    }
 
     /// <summary>Asks only for the next piece, because any requests for later ones are probably lost too.</summary>
     public void AskForNext(Instant now)

@@ -36,7 +36,7 @@ internal sealed class SnapshotExchange
         _observer = node.Observer;
         var damage = node.State.Filed?.Files?.NamedDamage;
         _source = new SnapshotSource(node.Options, node.Peers, files.Reads, newest, damage);
-        _target = new SnapshotTarget(node.Options, node.Peers, node.Observer, files.Pieces, board.Building);
+        _target = new SnapshotTarget(node.Options, node.Peers, node.Observer, files.Pieces, board.Building, IsNeeded);
     }
 
     /// <summary>A snapshot is being received, so the replica need not ask for decrees that are in it.</summary>
@@ -136,6 +136,23 @@ internal sealed class SnapshotExchange
         {
             _board.IsOwnWanted = true;
         }
+    }
+
+    /// <inheritdoc cref="QuorumNeed"/>
+    private bool IsNeeded(Slot slot, NodeId gone)
+    {
+        var configuration = _host.Configuration;
+        var able = MemberSet.Empty;
+        foreach (var (place, voter) in configuration.Voters.Index())
+        {
+            if (voter != gone && voter != _options.Self && _host.LastHeartbeatOf(voter)?.ChosenUpTo >= slot)
+            {
+                able = able.With(place);
+            }
+        }
+        // Without an able peer, this node has no other source to turn to.
+        return configuration.IsVoter(_options.Self) && able.Count > 0
+            && !(configuration.Quorums.IsPhase1Quorum(able) && configuration.Quorums.IsPhase2Quorum(able));
     }
 
     private void OfferTo(NodeId peer, Slot slot) => _board.IsOfferWithheld = !_source.TryOffer(peer, slot);

@@ -5,6 +5,9 @@ using Synod.Storage.Snapshots;
 
 namespace Synod.Engine.Snapshots;
 
+/// <summary>Whether the voters that have reached a slot need this node for a quorum, if one peer is gone.</summary>
+internal delegate bool QuorumNeed(Slot slot, NodeId gone);
+
 /// <summary>
 /// Fetches a peer's snapshot piece by piece. Each piece goes to a file, and to the state that is being built. The core
 /// installs the snapshot only after the state is complete and the file durable. A fetch outlasts a short absence of
@@ -12,7 +15,7 @@ namespace Synod.Engine.Snapshots;
 /// </summary>
 internal sealed class SnapshotTarget(
     NodeOptions options, IPeers peers, INodeObserver observer, Mailbox<SnapshotPiece> files,
-    Mailbox<SnapshotPiece> building)
+    Mailbox<SnapshotPiece> building, QuorumNeed isNeeded)
 {
     /// <summary>
     /// The longest snapshot that is accepted. A larger offer is an error of the peer, and would fill the disk.
@@ -51,7 +54,7 @@ internal sealed class SnapshotTarget(
     private Instant _restUntil;
 
     /// <summary>The peer whose snapshot was installed last, and until when the offers of others are ignored.</summary>
-    private (NodeId Peer, Instant Until) _lastSource;
+    private (NodeId Peer, Slot Slot, Instant Until) _lastSource;
 
     // These three are what is left of an abandoned fetch. The next one waits for them.
     private Slot _dropFile;
@@ -80,7 +83,7 @@ internal sealed class SnapshotTarget(
         {
             return;
         }
-        if (now < _lastSource.Until && from != _lastSource.Peer)
+        if (now < _lastSource.Until && from != _lastSource.Peer && !isNeeded(_lastSource.Slot, NodeId.None))
         {
             return; // The source keeps the decrees after its snapshot, and they cost less than a second one.
         }
@@ -198,7 +201,7 @@ internal sealed class SnapshotTarget(
         else if (download.IsOverdue(now))
         {
             var isThisNodeSlow = Room <= 0 || !isHeard;
-            if (isThisNodeSlow || download.TryExcuseSilence(now))
+            if (isThisNodeSlow || download.TryExcuseSilence(now, isNeeded(download.Slot, download.From)))
             {
                 download.AskForNext(now);
             }
@@ -224,7 +227,7 @@ internal sealed class SnapshotTarget(
     {
         Check.That(_download is not null && _stage == Stage.Durable);
         var took = now - _download.BegunAt;
-        _lastSource = (_download.From, Instant.Min(now + took, now + SourcePatienceMax));
+        _lastSource = (_download.From, _download.Slot, Instant.Min(now + took, now + SourcePatienceMax));
         End(now, SnapshotNoticeKind.Installed, why: null);
     }
 

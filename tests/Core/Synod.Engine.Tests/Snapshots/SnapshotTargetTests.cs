@@ -17,13 +17,15 @@ public sealed class SnapshotTargetTests
     private readonly ScriptedPeers _peers = new();
     private readonly SnapshotTarget _target;
     private Instant _now = new(1_000_000_000);
+    private bool _isNeeded;
 
     public SnapshotTargetTests()
     {
         var self = new NodeId(1);
         var options =
             new NodeOptions { Self = self, ClusterId = Cluster, Identity = new DataIdentity(17), Members = [] };
-        _target = new SnapshotTarget(options, _peers, new WholeNode.QuietObserver(), _files.Pieces, _board.Building);
+        _target = new SnapshotTarget(
+            options, _peers, new WholeNode.QuietObserver(), _files.Pieces, _board.Building, (_, _) => _isNeeded);
         _target.Offered(_now, Source, Packet(SnapshotMessageKind.Offer, 0, []));
         Assert.True(_target.IsActive);
     }
@@ -201,8 +203,11 @@ public sealed class SnapshotTargetTests
     [InlineData(2, 0, true)]
     [InlineData(3, 4, false)]
     [InlineData(3, 5, true)]
-    public void After_a_snapshot_its_source_gets_time_to_send_the_decrees(uint peer, int seconds, bool isFetched)
+    [InlineData(3, 0, true, true)]
+    public void After_a_snapshot_its_source_gets_time_to_send_the_decrees(
+        uint peer, int seconds, bool isFetched, bool isNeeded = false)
     {
+        _isNeeded = isNeeded;
         FetchFor(seconds: 100);
         _target.Built(_now, new BuildReport(new Slot(9), null));
         Wait(1);

@@ -104,11 +104,21 @@ public sealed class SnapshotFetchTests
         Assert.Single(Notices(SnapshotNoticeKind.FetchEnded));
     }
 
-    private int KillSourceDuringFetch()
+    [Fact]
+    public void A_member_that_the_quorum_needs_waits_only_briefly_for_its_source()
+    {
+        KillSourceDuringFetch(afterSeconds: 4);
+
+        _cluster.Pass(TimeSpan.FromSeconds(3));
+
+        Assert.Single(Notices(SnapshotNoticeKind.FetchEnded));
+    }
+
+    private int KillSourceDuringFetch(int afterSeconds = 2)
     {
         _cluster.Start(Behind);
         _cluster.RunUntil("the fetch begins", () => Notices(SnapshotNoticeKind.Fetching).Count > 0);
-        _cluster.Pass(TimeSpan.FromSeconds(2));
+        _cluster.Pass(TimeSpan.FromSeconds(afterSeconds));
         Assert.Empty(Notices(SnapshotNoticeKind.Installed));
         var source = (int)Notices(SnapshotNoticeKind.Fetching)[0].Peer.Number - 1;
         _cluster.Kill(source);
