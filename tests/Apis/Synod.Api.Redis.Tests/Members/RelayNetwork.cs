@@ -28,6 +28,14 @@ internal sealed class RelayNetwork
     /// <summary>Whether a frame from one node to another is lost, although their link is up.</summary>
     public Func<int, int, bool> Loses { get; set; } = static (_, _) => false;
 
+    /// <summary>The lost frames. A test can inject them later.</summary>
+    public List<byte[]> Lost { get; } = [];
+
+    public ClientAdvice Advice { get; set; }
+
+    /// <summary>The level that new links show.</summary>
+    public uint Level { get; set; } = LinkLevel.Own;
+
     public List<string> Refusals { get; } = [];
 
     public MemberRelay this[int node] => _nodes[node].Relay;
@@ -48,9 +56,9 @@ internal sealed class RelayNetwork
             _isLinked[one, other] = _isLinked[other, one] = isUp;
             var kind = isUp ? PeerEventKind.LinkUp : PeerEventKind.LinkDown;
             _nodes[one].Events.Enqueue(
-                new PeerEvent(kind, IdOf(other), PeerLane.Bulk, default, default, null));
+                new PeerEvent(kind, IdOf(other), PeerLane.Bulk, default, default, null, FeatureLevel: Level));
             _nodes[other].Events.Enqueue(
-                new PeerEvent(kind, IdOf(one), PeerLane.Bulk, default, default, null));
+                new PeerEvent(kind, IdOf(one), PeerLane.Bulk, default, default, null, FeatureLevel: Level));
         }
     }
 
@@ -98,7 +106,10 @@ internal sealed class RelayNetwork
             Relay = new MemberRelay(
                 new RelayEnvironment(
                     IdOf(index), SplitMix64.Mix(++network._runs), ElectionTimeout, () => voters, static _ => true,
-                    static () => true, static () => { }),
+                    static () => true, static () => { })
+                {
+                    Advice = () => network.Advice,
+                },
                 _links);
         }
 
@@ -118,6 +129,10 @@ internal sealed class RelayNetwork
             if (_network._isLinked[_index, other] && !_network.Loses(_index, other))
             {
                 _network.Inject(_index, other, frame.ToArray());
+            }
+            else
+            {
+                _network.Lost.Add(frame.ToArray());
             }
             return true;
         }

@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Hosting.Relay;
 using Synod.Node.Stores.Registers.Relay;
 
@@ -46,6 +47,47 @@ public sealed class RelayTests
         Send(0, 2);
         _network.Run();
         Assert.Equal([Missed, 2], _receivers[2].Events);
+    }
+
+    [Theory]
+    [InlineData(3, LinkLevel.Own, new[] { 1, 2, 3 })]
+    [InlineData(5, LinkLevel.Own, new[] { 1, 2, 3 })]
+    [InlineData(3, LinkLevel.Predecessor, new[] { Missed, Missed, 3 })]
+    public void Members_of_this_release_forward_messages_around_a_cut_link(int count, uint level, int[] events)
+    {
+        _network = new RelayNetwork(count) { Level = level };
+        _network.Restart(2);
+        _network.ConnectAll();
+        var receiver = Attach(2);
+        _network.SetLink(0, 2, isUp: false);
+        _network.Run();
+
+        Send(0, 1);
+        _network.Run(Long);
+        Send(0, 2);
+        _network.Run(Long);
+        _network.SetLink(0, 2, isUp: true);
+        _network.Run();
+        var direct = Send(0, 3);
+        _network.Run(Long);
+
+        Assert.Equal(events, receiver.Events);
+        Assert.Equal(count, ResultOf(direct).Answers.Count);
+    }
+
+    [Fact]
+    public void A_stalled_link_delivers_nothing_that_a_forwarded_message_has_overtaken()
+    {
+        _network.Loses = static (from, to) => (from, to) == (0, 2);
+        _network.Run(Long);
+        _ = _network[0].SendAsync(BitConverter.GetBytes(1), isTracked: false);
+        Send(0, 2);
+        _network.Run();
+
+        _network.Lost.ForEach(frame => _network.Inject(0, 2, frame));
+        _network.Run();
+
+        Assert.Equal([2], _receivers[2].Events);
     }
 
     [Fact]

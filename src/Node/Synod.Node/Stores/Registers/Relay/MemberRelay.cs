@@ -33,6 +33,7 @@ internal sealed class MemberRelay : IMemberRelay
     private readonly RelayLinks _links;
     private readonly RelayCalls _calls;
     private readonly MessageNumbers _numbers;
+    private readonly RelayForwarding _forwarding;
     private readonly List<RelayPeer> _peers = [];
     private readonly TimeSpan _silenceMax;
     private volatile IRelayReceiver? _receiver;
@@ -48,6 +49,7 @@ internal sealed class MemberRelay : IMemberRelay
         (_host, _links, _silenceMax) = (host, links, 3 * host.ElectionTimeout);
         _calls = new RelayCalls(host.Run, patience: host.ElectionTimeout / 2, _silenceMax, host.Wake);
         _numbers = new MessageNumbers(reportFor: 10 * _silenceMax);
+        _forwarding = new RelayForwarding(host, _peers);
         _view = new RelayView(host.Self, [new RelayMember(host.Self, false, "")], 0, false, false);
     }
 
@@ -128,6 +130,7 @@ internal sealed class MemberRelay : IMemberRelay
         if (e.Kind != PeerEventKind.Frame)
         {
             peer.IsLinked = e.Kind == PeerEventKind.LinkUp;
+            peer.CanForward = e.FeatureLevel > LinkLevel.Predecessor;
             (peer.IsLate, _statusAt) = (false, now);
             _calls.LinkDown(peer);
             Lose(now, peer);
@@ -145,33 +148,75 @@ internal sealed class MemberRelay : IMemberRelay
 
     private void Take(Instant now, RelayPeer peer, RelayItem item)
     {
-        if (item.Kind == RelayItemKind.Answer)
+        switch (item.Kind)
         {
-            _calls.TakeAnswer(peer, item.Ticket, item.Bytes);
-            return;
+            case RelayItemKind.Answer:
+                _calls.TakeAnswer(peer, item.Ticket, item.Bytes);
+                break;
+            case RelayItemKind.Status:
+                TakeStatus(now, peer, item);
+                break;
+            case RelayItemKind.Message:
+                TakeMessage(now, peer, item);
+                break;
+            case RelayItemKind.Unheard:
+                _forwarding.TakeRequest(now, peer, item);
+                break;
+            case RelayItemKind.Forwarded when !Hears(item.Origin):
+                TryDeliver(now, item.Origin, item, out _);
+                break;
+            default:
+                break;
         }
-        var isMessage = item.Kind == RelayItemKind.Message;
-        var hasMissed = _numbers.Advance(now, peer.Run, item.Number, isDirect: true) > (isMessage ? 1UL : 0);
-        foreach (var (run, number) in item.Witnessed)
+    }
+
+    /// <summary>The messages of such a process can be on their way. Its own status shows a gap.</summary>
+    private bool Hears(ulong run) =>
+        run == _host.Run || _peers.Exists(peer => peer.Status is not null && peer.Run == run);
+
+    private void TakeStatus(Instant now, RelayPeer peer, RelayItem status)
+    {
+        var hasMissed = _numbers.Advance(now, peer.Run, status.Number, isDirect: true) > 0;
+        foreach (var (run, number) in status.Witnessed.Where(each => !Hears(each.Run)))
         {
-            // The messages of a process that this node hears can be on their way. Its own status shows a gap.
-            if (run != _host.Run && !_peers.Exists(other => other.Status is not null && other.Run == run))
-            {
-                hasMissed |= _numbers.Advance(now, run, number, isDirect: false) > 0;
-            }
+            hasMissed |= _numbers.Advance(now, run, number, isDirect: false) > 0;
         }
         if (hasMissed)
         {
             _receiver?.Missed();
         }
-        if (isMessage)
+        peer.Status = status;
+        _isViewOutdated = true;
+    }
+
+    private void TakeMessage(Instant now, RelayPeer peer, RelayItem message)
+    {
+        var isTracked = message.Number > 0;
+        if (isTracked)
         {
-            peer.Add(new RelayItem(RelayItemKind.Answer, item.Ticket, 0, _receiver?.Receive(item.Bytes) ?? default));
+            _forwarding.Forward(peer, message);
         }
-        else
+        var isDelivered = TryDeliver(now, peer.Run, message, out var answer);
+        if (isDelivered || isTracked) // This node is a witness of the number in any case.
         {
-            (peer.Status, _isViewOutdated) = (item, true);
+            peer.Add(new RelayItem(RelayItemKind.Answer, message.Ticket, 0, answer));
         }
+    }
+
+    private bool TryDeliver(Instant now, ulong run, RelayItem message, out ReadOnlyMemory<byte> answer)
+    {
+        var isNew = _numbers.TryAdmit(now, run, message.Ticket);
+        var unknown = _numbers.Advance(now, run, message.Number, isDirect: message.Kind == RelayItemKind.Message);
+        if (unknown > (isNew ? 1UL : 0))
+        {
+            _receiver?.Missed();
+        }
+        answer = default;
+        if (isNew && _receiver is { } receiver)
+        {
+            answer = receiver.Receive(message.Bytes);
+        }
+        return isNew;
     }
 
     /// <summary>
@@ -227,6 +272,7 @@ internal sealed class MemberRelay : IMemberRelay
             Witnessed = _numbers.Report(now),
         };
         _peers.ForEach(peer => peer.Add(status));
+        _forwarding.Renew(now);
     }
 
     private void Send(RelayCall call, ulong ticket)

@@ -11,6 +11,7 @@ internal sealed class MessageNumbers(TimeSpan reportFor)
     private sealed class Entry
     {
         public ulong Number;
+        public ulong? Ticket;
         public Instant ReportUntil;
         public Instant KeepUntil;
     }
@@ -29,19 +30,25 @@ internal sealed class MessageNumbers(TimeSpan reportFor)
         {
             return 0;
         }
-        if (!_runs.TryGetValue(run, out var entry))
-        {
-            if (_runs.Count == RunsMax)
-            {
-                _runs.Remove(_runs.MinBy(static pair => pair.Value.KeepUntil).Key);
-            }
-            _runs[run] = entry = new Entry();
-        }
+        var entry = Keep(now, run);
         var unknown = number - Math.Min(number, entry.Number);
         entry.Number += unknown;
         entry.ReportUntil = isDirect ? now + reportFor : entry.ReportUntil;
-        entry.KeepUntil = now + (2 * reportFor);
         return unknown;
+    }
+
+    /// <summary>
+    /// Records a message, unless this one or a later one has arrived on another way. A process counts its tickets up.
+    /// </summary>
+    public bool TryAdmit(Instant now, ulong run, ulong ticket)
+    {
+        var entry = Keep(now, run);
+        if (entry.Ticket is { } last && unchecked((long)(ticket - last)) <= 0)
+        {
+            return false;
+        }
+        entry.Ticket = ticket;
+        return true;
     }
 
     /// <summary>
@@ -55,5 +62,20 @@ internal sealed class MessageNumbers(TimeSpan reportFor)
         }
         return [.. _runs.Where(pair => now < pair.Value.ReportUntil)
             .Select(static pair => (pair.Key, pair.Value.Number))];
+    }
+
+    private Entry Keep(Instant now, ulong run)
+    {
+        if (!_runs.TryGetValue(run, out var entry))
+        {
+            if (_runs.Count == RunsMax)
+            {
+                _runs.Remove(_runs.MinBy(static pair => pair.Value.KeepUntil).Key);
+            }
+            entry = new Entry();
+            _runs[run] = entry;
+        }
+        entry.KeepUntil = now + (2 * reportFor);
+        return entry;
     }
 }

@@ -10,6 +10,12 @@ internal enum RelayItemKind : byte
     Status = 1,
     Message = 2,
     Answer = 3,
+
+    /// <summary>The sender does not hear the voter with this number, and asks for its tracked messages.</summary>
+    Unheard = 4,
+
+    /// <summary>A tracked message of such a voter. It gets no answer.</summary>
+    Forwarded = 5,
 }
 
 /// <summary>One part of a <see cref="RelayPacket"/>.</summary>
@@ -19,6 +25,9 @@ internal enum RelayItemKind : byte
 /// <param name="Bytes">The message or the answer.</param>
 internal readonly record struct RelayItem(RelayItemKind Kind, ulong Ticket, ulong Number, ReadOnlyMemory<byte> Bytes)
 {
+    /// <summary>In a forwarded message: the run of its first sender.</summary>
+    public ulong Origin { get; init; }
+
     public bool IsServing { get; init; }
 
     public string Note { get; init; } = "";
@@ -40,6 +49,10 @@ internal static class RelayPacket
     {
         packet.U8((byte)item.Kind);
         packet.U64(item.Number);
+        if (item.Kind == RelayItemKind.Forwarded)
+        {
+            packet.U64(item.Origin);
+        }
         if (item.Kind != RelayItemKind.Status)
         {
             packet.U64(item.Ticket);
@@ -66,14 +79,27 @@ internal static class RelayPacket
         while (!reader.IsAtEnd)
         {
             var (kind, number) = ((RelayItemKind)reader.U8(), reader.U64());
-            items.Add(kind == RelayItemKind.Status
-                ? ReadStatus(number, ref reader) : new RelayItem(kind, reader.U64(), number, reader.Bytes()));
+            items.Add(ReadItem(kind, number, ref reader));
             if (!Enum.IsDefined(kind) || items[^1].Bytes.Length > RelayLimits.MessageBytesMax)
             {
                 return null;
             }
         }
         return reader.IsBad ? null : items;
+    }
+
+    private static RelayItem ReadItem(RelayItemKind kind, ulong number, ref ByteReader reader)
+    {
+        if (kind == RelayItemKind.Status)
+        {
+            return ReadStatus(number, ref reader);
+        }
+        var origin = 0UL;
+        if (kind == RelayItemKind.Forwarded)
+        {
+            origin = reader.U64();
+        }
+        return new RelayItem(kind, reader.U64(), number, reader.Bytes()) { Origin = origin };
     }
 
     private static RelayItem ReadStatus(ulong number, ref ByteReader reader)
