@@ -11,6 +11,7 @@ using Synod.Hosting.Channels;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Relay;
 using Synod.Hosting.Serving;
 using Synod.Registers;
 using Synod.Transport.Tls;
@@ -39,6 +40,7 @@ public sealed class RedisApi : IConnectionApi
     private readonly Subscriptions _subscriptions;
     private readonly Publisher _publisher;
     private readonly RegisterCalls _registers;
+    private readonly IMemberRelay _relay;
 
     /// <summary>Creates the API.</summary>
     /// <param name="node">The registers.</param>
@@ -58,8 +60,8 @@ public sealed class RedisApi : IConnectionApi
         _troubles = new ClientLog("Redis", log);
         _connections = new OpenConnections(_time, log);
         var registers = _registers = new RegisterCalls(node, _answers);
-        var relay = options.Relay ?? new LocalRelay();
-        var members = new MemberMessages(relay, _requests);
+        _relay = options.Relay ?? new LocalRelay();
+        var members = new MemberMessages(_relay, _requests);
         (_subscriptions, _publisher) = (new Subscriptions(members, _answers), new Publisher(members));
         var scans = new ScanCommands(registers, members, _clients, _answers);
         var scripts = new ScriptCommands(registers, members, _publisher, _clients, options);
@@ -72,7 +74,7 @@ public sealed class RedisApi : IConnectionApi
             new(options, _time, () => _connections.Sessions.Count, node, scans, members), scans, new(node),
             new(registers, scripts, _publisher), scripts);
         var urls = options.AdvertiseUrls.Count > 0 ? options.AdvertiseUrls : options.ListenUrls;
-        relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));
+        _relay.Attach(members, NodeAddresses.NoteOf(urls, options.OwnHost, _time.GetUtcNow()));
     }
 
     /// <summary>Creates the API of a hosted node that has registers, with limits that fit its memory.</summary>
@@ -138,7 +140,7 @@ public sealed class RedisApi : IConnectionApi
         };
         var served = new RedisConnection(
             channel, session, new CommandBatch(_node, _answers, _options.OrdersPipelines),
-            new PublishBatch(_publisher), _requests, _clients.Requests, clock);
+            new PublishBatch(_publisher), _requests, _clients.Requests, clock, _relay);
         await _connections.RunAsync(session, served, _subscriptions).ConfigureAwait(false);
 
         void DropSubscriber(string reason)

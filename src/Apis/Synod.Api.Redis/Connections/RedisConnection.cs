@@ -8,6 +8,7 @@ using Synod.Api.Redis.Sessions;
 using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Relay;
 using Synod.Hosting.Serving;
 
 namespace Synod.Api.Redis.Connections;
@@ -18,7 +19,7 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal sealed class RedisConnection(
     ClientChannel channel, ClientSession session, CommandBatch batch, PublishBatch published, ByteBudget requests,
-    RequestMetrics metrics, CommandClock clock)
+    RequestMetrics metrics, CommandClock clock, IMemberRelay relay)
 {
     /// <summary>
     /// When more than this many bytes of answers are unsent, they are sent before the next answer is written. Otherwise
@@ -81,6 +82,7 @@ internal sealed class RedisConnection(
                     session.IsClosing = true;
                 }
                 CountCommands(began);
+                CloseIfUnavailable();
                 if (!await TrySendAsync().ConfigureAwait(false) || _input.HasEnded)
                 {
                     return;
@@ -96,6 +98,13 @@ internal sealed class RedisConnection(
             session.Export?.Dispose();
             session.Transaction.Discard();
         }
+    }
+
+    /// <summary>Some libraries look for another node only when they connect. They still get their errors.</summary>
+    private void CloseIfUnavailable()
+    {
+        session.IsClosing |= _reply.HasLackedQuorum && !relay.TakesClients;
+        _reply.HasLackedQuorum = false;
     }
 
     /// <summary>Sends the messages for this client until its next bytes arrive.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Synod.Api.Redis.Protocol;
 
-/// <summary>Sorts errors for the metrics. Only their text is known, because a peer can have made them.</summary>
+/// <summary>Sorts errors by their cause. Only their text is known, because a peer can have made them.</summary>
 internal static class ErrorKinds
 {
     /// <summary>Longer errors come from scripts.</summary>
@@ -18,8 +18,12 @@ internal static class ErrorKinds
         StringComparison.Ordinal);
 
     /// <summary>Whether the state of the cluster has caused an error, and not the command.</summary>
-    public static bool IsOfServer(ReadOnlySpan<byte> error) => IsOfFullServer(error)
-        || error.StartsWith("CLUSTERDOWN "u8) || error.StartsWith("LOADING "u8) || error.StartsWith("UNKNOWN "u8);
+    public static bool IsOfServer(ReadOnlySpan<byte> error) =>
+        IsOfFullServer(error) || IsOfQuorum(error) || error.StartsWith("LOADING "u8);
+
+    /// <summary>Whether an error says that no quorum has answered.</summary>
+    public static bool IsOfQuorum(ReadOnlySpan<byte> error) =>
+        error.StartsWith("CLUSTERDOWN "u8) || error.StartsWith("UNKNOWN "u8);
 
     /// <summary>The text of an error that a limit has caused; otherwise null.</summary>
     public static string? LimitIn(ReadOnlySpan<byte> error)

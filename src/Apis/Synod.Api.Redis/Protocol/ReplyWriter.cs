@@ -19,6 +19,9 @@ internal sealed class ReplyWriter(IBufferWriter<byte> output)
     /// <summary>Set for the answers that go to a client.</summary>
     public LimitRefusals? Refusals { get; init; }
 
+    /// <summary>Set by each error which says that no quorum has answered.</summary>
+    public bool HasLackedQuorum { get; set; }
+
     /// <summary>The number of bytes so far, if they go to an <see cref="AnswerBuffer"/>.</summary>
     public int Position => ((AnswerBuffer)output).Written.Length;
 
@@ -123,6 +126,7 @@ internal sealed class ReplyWriter(IBufferWriter<byte> output)
     private void CountError(ReadOnlySpan<byte> error)
     {
         (ErrorKinds.IsOfServer(error) ? ref _errors.OfServer : ref _errors.OfClient)++;
+        HasLackedQuorum |= ErrorKinds.IsOfQuorum(error);
         if (Refusals is not null && ErrorKinds.LimitIn(error) is { } limit)
         {
             Refusals.Add(limit);

@@ -38,7 +38,7 @@ public sealed class HalfCloseTests
             },
             new CommandBatch(new MemoryRegisters(new RedisChanges(), TimeProvider.System), budget),
             new PublishBatch(new Publisher(new MemberMessages(new LocalRelay(), budget))),
-            budget, clients.Requests, new(TimeProvider.System, null));
+            budget, clients.Requests, new(TimeProvider.System, null), new LocalRelay());
         await connection.RunAsync();
         Assert.Equal(":1\r\n"u8.ToArray(), answers.ToArray());
     }

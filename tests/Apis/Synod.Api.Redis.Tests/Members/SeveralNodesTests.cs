@@ -4,6 +4,7 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Tests.Registers;
 using Synod.Api.Redis.Tests.Servers;
 using Synod.Hosting.Http;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Tests.Members;
@@ -63,6 +64,7 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         near.Ask("SUBSCRIBE news");
         far.Ask("SUBSCRIBE news");
         library.Ask("SUBSCRIBE __Booksleeve_MasterChanged");
+        Change(() => _network.Loses = static (from, _) => from == 2, seconds: 0); // It cannot ask for forwarding.
         Change(() => _network.SetLink(0, 2, isUp: false));
         Assert.Equal("1", publisher.Ask("PUBLISH news one"));
         Change(static () => { });
@@ -122,6 +124,22 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         Assert.StartsWith("-ERR no node knows the cursor", third.Ask("SCAN 5"), StringComparison.Ordinal);
         second.Ask("SCRIPT FLUSH");
         Assert.Equal("[0]", third.Ask("SCRIPT", "EXISTS", hash));
+    }
+
+    [Theory]
+    [InlineData(RegisterFailure.NoQuorum, "-CLUSTERDOWN")]
+    [InlineData(RegisterFailure.Unknown, "-UNKNOWN")]
+    public void A_node_that_is_cut_off_closes_a_connection_after_its_error(RegisterFailure failure, string error)
+    {
+        var client = Connect(0);
+        _registers.FailureOf = _ => failure;
+        Assert.StartsWith(error, client.Ask("SET a 1"), StringComparison.Ordinal);
+        Change(() => _network.Advice = ClientAdvice.CutOff);
+        Assert.Equal("+PONG", client.Ask("PING"));
+
+        Assert.StartsWith(error, client.Ask("SET a 1"), StringComparison.Ordinal);
+
+        Assert.ThrowsAny<IOException>(() => client.Ask("PING"));
     }
 
     [Fact]
