@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using Synod.Client.Etcd;
@@ -7,37 +8,87 @@ using Synod.Server.Actions;
 
 namespace Synod.Server.Archives;
 
-/// <summary>Fetches a backup from the first member that can write one, and verifies it while it arrives.</summary>
-internal static class BackupDownload
+/// <summary>
+/// Fetches a backup from the first member that can write one, and verifies it while it arrives. An interrupted backup
+/// begins again.
+/// </summary>
+internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredentials credentials, ProgressLine line)
 {
+    private const int AttemptsMax = 3;
+
     /// <summary>Longer than a member waits for one of its stores.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(90);
 
     /// <summary>For the login and the first bytes, which wait for no store.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>After an interruption, the members get this time to restart or to finish their change.</summary>
+    private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The endpoint that was asked last is at the end, so that a repetition begins with another one.</summary>
+    private readonly Queue<Uri> _endpoints = new(endpoints);
+    private readonly EndpointCheck _check = new(endpoints, AnswerTimeout, credentials);
+
     /// <exception cref="BackupException">No member has sent a whole backup.</exception>
-    public static async Task<BackupSummary> RunAsync(
-        IReadOnlyList<Uri> endpoints, ClientCredentials credentials, Stream file, Action<BackupProgress> progress,
-        CancellationToken cancellation)
+    public async Task<BackupSummary> RunAsync(Stream file, CancellationToken cancellation)
     {
-        var check = new EndpointCheck(endpoints, AnswerTimeout, credentials);
-        await check.CompareAsync(cancellation).ConfigureAwait(false);
-        List<string> refusals = [];
-        foreach (var endpoint in endpoints)
+        await _check.CompareAsync(cancellation).ConfigureAwait(false);
+        for (var attempt = 1; ; attempt++)
         {
+            try
+            {
+                var patience = attempt == 1 ? TimeSpan.Zero : RecoveryMax;
+                return await FetchAsync(file, patience, cancellation).ConfigureAwait(false);
+            }
+            // A backup that is too slow would delay the writes again.
+            catch (BackupException e) when (e is { WasInterrupted: true, WasTooSlow: false } && attempt < AttemptsMax)
+            {
+                line.Restart($"synod: the backup begins again after attempt {attempt} of {AttemptsMax}: {e.Message}");
+                file.Position = 0;
+                file.SetLength(0);
+            }
+        }
+    }
+
+    private async Task<BackupSummary> FetchAsync(Stream file, TimeSpan patience, CancellationToken cancellation)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            List<string> refusals = [];
+            if (await TryEachAsync(file, refusals, cancellation).ConfigureAwait(false) is { } summary)
+            {
+                return summary;
+            }
+            if (Stopwatch.GetElapsedTime(began) >= patience)
+            {
+                throw new BackupException(string.Join("; ", refusals));
+            }
+            await Task.Delay(AskAgainAfter, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns null if no member begins a backup.</summary>
+    private async Task<BackupSummary?> TryEachAsync(Stream file, List<string> refusals, CancellationToken cancellation)
+    {
+        for (var left = _endpoints.Count; left > 0; left--)
+        {
+            var endpoint = _endpoints.Dequeue();
+            _endpoints.Enqueue(endpoint);
             using var client = new EtcdClient([endpoint], AnswerTimeout, credentials: credentials);
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             silence.CancelAfter(AnswerTimeout);
             try
             {
-                await check.AdmitAsync(endpoint, silence.Token).ConfigureAwait(false);
+                await _check.AdmitAsync(endpoint, silence.Token).ConfigureAwait(false);
                 using var response = await client.GetAsync("/backup", silence.Token).ConfigureAwait(false);
                 if (response.IsSuccessStatusCode)
                 {
                     var body = await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false);
                     using var copying = new CopyingStream(body, file, silence);
-                    return BackupFile.Verify(copying, progress, cancellation);
+                    return BackupFile.Verify(
+                        copying, at => line.Show($"saving {at.Store}", at.Bytes, at.BytesEstimated), cancellation);
                 }
                 refusals.Add(
                     $"{endpoint.Authority}: {await ReasonAsync(response, silence.Token).ConfigureAwait(false)}");
@@ -52,10 +103,13 @@ internal static class BackupDownload
             }
             catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
             {
-                throw new BackupException($"{endpoint.Authority} has sent nothing for {SilenceMax.TotalSeconds} s", e);
+                throw new BackupException($"{endpoint.Authority} has sent nothing for {SilenceMax.TotalSeconds} s", e)
+                {
+                    WasInterrupted = true,
+                };
             }
         }
-        throw new BackupException(string.Join("; ", refusals));
+        return null;
     }
 
     private static async Task<string> ReasonAsync(HttpResponseMessage response, CancellationToken cancellation)
@@ -95,7 +149,10 @@ internal static class BackupDownload
             }
             catch (IOException e)
             {
-                throw new BackupException($"the connection to the member broke: {e.Message}", e);
+                throw new BackupException($"the connection to the member broke: {e.Message}", e)
+                {
+                    WasInterrupted = true,
+                };
             }
             silence.CancelAfter(Timeout.InfiniteTimeSpan);
             file.Write(buffer, offset, count);

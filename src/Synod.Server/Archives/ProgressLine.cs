@@ -12,7 +12,7 @@ internal sealed class ProgressLine(TextWriter output) : IDisposable
     private const double MegaByte = 1_000_000;
 
     private readonly bool _isTerminal = output is MaskingWriter { IsTerminal: true };
-    private readonly long _began = Stopwatch.GetTimestamp();
+    private long _began = Stopwatch.GetTimestamp();
     private long _shown = Stopwatch.GetTimestamp();
     private bool _hasBar;
 
@@ -46,6 +46,16 @@ internal sealed class ProgressLine(TextWriter output) : IDisposable
         }
     }
 
+    /// <summary>Says why the copy begins again, and measures its rate anew.</summary>
+    public void Restart(string reason)
+    {
+        RemoveBar();
+        output.WriteLine(reason);
+        _began = Stopwatch.GetTimestamp();
+    }
+
     /// <summary>Removes the bar, so that the next text begins on an empty line.</summary>
-    public void Dispose() => output.Write(_hasBar ? "\r".PadRight(LineWidth) + "\r" : "");
+    public void Dispose() => RemoveBar();
+
+    private void RemoveBar() => output.Write(_hasBar ? "\r".PadRight(LineWidth) + "\r" : "");
 }

@@ -54,9 +54,8 @@ internal static class BackupCommands
                 parsed.GetValue(file) ?? throw new UserErrorException(["name the new file: synod backup FILE"]));
             var login = credentials.Read(parsed);
             var summary = await RunAsync(parsed, "no backup was saved", line => SavedFile.WriteAsync(
-                path, parsed.GetValue(force), DirectorySync.Run, stream => BackupDownload.RunAsync(
-                    parsed.GetRequiredValue(endpoints), login, stream,
-                    at => line.Show($"saving {at.Store}", at.Bytes, at.BytesEstimated), cancellation)))
+                path, parsed.GetValue(force), DirectorySync.Run, stream =>
+                    new BackupDownload(parsed.GetRequiredValue(endpoints), login, line).RunAsync(stream, cancellation)))
                 .ConfigureAwait(false);
             return Print(parsed, summary, $"Saved and verified {path}.");
         });

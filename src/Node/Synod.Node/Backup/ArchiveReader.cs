@@ -90,7 +90,12 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
             }
             if (Kind == RecordKind.Failure)
             {
-                throw new BackupException($"the member has given up: {ArchiveHeader.Text(Record)}");
+                var reason = ArchiveHeader.Text(Record);
+                throw new BackupException($"the member has given up: {reason}")
+                {
+                    WasInterrupted = true,
+                    WasTooSlow = reason.Contains(BackupException.TooSlowText, StringComparison.Ordinal),
+                };
             }
             if (Kind != RecordKind.More)
             {
@@ -253,7 +258,10 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
         if (missing > 0)
         {
             throw new BackupException(
-                $"the backup is incomplete: it ends after {_bytes + _chunk.Length - missing} bytes");
+                $"the backup is incomplete: it ends after {_bytes + _chunk.Length - missing} bytes")
+            {
+                WasInterrupted = true,
+            };
         }
     }
 }

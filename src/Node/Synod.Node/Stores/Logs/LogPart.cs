@@ -100,7 +100,7 @@ internal static class LogPart
     {
         if (copy.GaveWay)
         {
-            const string Reason = "the backup was read too slowly, and writes need the space of its old versions. "
+            const string Reason = BackupException.TooSlowText + ", and writes need the space of its old versions. "
                 + "Write it to a fast disk near the member, or repeat it when there are fewer writes";
             throw new BackupException(Reason) { WasTooSlow = true };
         }
