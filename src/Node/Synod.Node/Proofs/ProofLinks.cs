@@ -19,6 +19,7 @@ internal sealed class ProofLinks
     /// <summary>The peer's link level for each lane that is up.</summary>
     private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), uint> _levels = new();
     private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), AwaitedProbe> _awaited = new();
+    private bool _isRelieved;
 
     public ProofLinks(Machine machine, IPeers links, NodeId self)
     {
@@ -45,6 +46,9 @@ internal sealed class ProofLinks
     public ConcurrentDictionary<(NodeId Member, uint Store), Instant> Waits { get; } = new();
 
     public Standings Standings { get; }
+
+    /// <summary>Whether a <see cref="ReliefNotice"/> has arrived since the last call.</summary>
+    public bool TakeRelief() => Interlocked.Exchange(ref _isRelieved, false);
 
     /// <summary>Whether a peer runs the last release, which knows no proofs.</summary>
     public bool IsOlder(NodeId peer) =>
@@ -131,6 +135,10 @@ internal sealed class ProofLinks
         if (packet is StandingNotice notice)
         {
             Standings.Set(from, notice.Standing);
+        }
+        else if (packet is ReliefNotice)
+        {
+            Volatile.Write(ref _isRelieved, true);
         }
         else if (packet is WaitNotice wait)
         {

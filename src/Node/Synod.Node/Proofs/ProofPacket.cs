@@ -26,6 +26,9 @@ internal sealed record LaneProbe(ulong Number) : ProofPacket(Number)
 /// <summary>Writes of the sender wait. Each voter then gets a verdict, because any can lead their store.</summary>
 internal sealed record WaitNotice(uint Store) : ProofPacket(0);
 
+/// <summary>Tells a member whose Redis commands wait that a majority has just proved quick steps without it.</summary>
+internal sealed record ReliefNotice() : ProofPacket(0);
+
 internal sealed record StandingNotice(Standing Standing) : ProofPacket(0);
 
 /// <summary>Asks a member to begin or end its drain. It is repeated until the answer comes.</summary>
@@ -47,6 +50,7 @@ internal abstract record ProofPacket(ulong Number)
         Standing = 6,
         DrainRequest = 7,
         DrainAnswer = 8,
+        Relief = 9,
     }
 
     /// <summary>Returns null if the bytes are another packet, or malformed.</summary>
@@ -65,6 +69,7 @@ internal abstract record ProofPacket(ulong Number)
             Kind.Request => new LaneRequest(number, r.Flag() ? PeerLane.Bulk : PeerLane.Data),
             Kind.Probe => new LaneProbe(number),
             Kind.Wait => new WaitNotice(r.U8()),
+            Kind.Relief => new ReliefNotice(),
             Kind.Standing => new StandingNotice(new Standing(r.U8(), r.Flag())),
             Kind.DrainRequest => new DrainRequest(number, r.Flag()),
             Kind.DrainAnswer => new DrainAnswer(number, (DrainResult)r.U8()),
@@ -99,6 +104,9 @@ internal abstract record ProofPacket(ulong Number)
             case WaitNotice wait:
                 writer.U8((byte)Kind.Wait);
                 writer.U8(checked((byte)wait.Store));
+                break;
+            case ReliefNotice:
+                writer.U8((byte)Kind.Relief);
                 break;
             case StandingNotice notice:
                 writer.U8((byte)Kind.Standing);

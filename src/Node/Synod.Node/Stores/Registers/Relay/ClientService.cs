@@ -1,6 +1,7 @@
 using Synod.Engine.Core;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
+using Synod.Node.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores.Registers.Relay;
@@ -23,13 +24,17 @@ internal enum ClientAdvice
 /// <summary>Decides the <see cref="ClientAdvice"/> for this node from the verdicts (decision 0051).</summary>
 internal sealed class ClientService(StoreContext context)
 {
+    /// <summary>It bridges the time to the next verdict of a peer, and the way of its notice.</summary>
+    private static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
+
     private readonly HandicapWatch _own = new();
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
 
     /// <summary>Without its clients the node looks sound, and they would come back at once.</summary>
     private readonly Backoff _absences = new(TimeSpan.FromSeconds(5), factor: 2, TimeSpan.FromMinutes(10));
     private Instant _avoidedUntil;
-    private bool _isUnable;
+    private Instant _relievedUntil;
+    private bool _hasFault;
     private volatile ClientAdvice _advice;
 
     /// <summary>Any thread may read it.</summary>
@@ -42,16 +47,13 @@ internal sealed class ClientService(StoreContext context)
         _isolation.SampleCondition(now, voters.Count > 0 && voters.Count(context.Hears) <= voters.Count / 2);
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
-            var ranking = new Ranking(verdict, voters, StoreName.Registers.Number);
-            _own.Take(verdict, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
-            var failsClients = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter)
-                || verdict.Waiting.Contains((self, StoreName.Registers.Number));
-            // Under an overload, one member can just miss the time that the others just meet.
-            var areOthersQuick = verdict.Able(voters.Except([self]), StoreName.Registers).Count > voters.Count / 2;
-            _isUnable = _own.IsConfirmed(HandicapWatch.ConfirmedAfter)
-                && (_isUnable || (failsClients && areOthersQuick));
+            Take(verdict, self, voters);
         }
-        if (_own.IsConfirmed(HandicapWatch.ConfirmedAfter))
+        if (context.Links.Proofs.TakeRelief())
+        {
+            _relievedUntil = now + ReliefHoldsFor;
+        }
+        if (_own.IsConfirmed(HandicapWatch.ConfirmedAfter) || now < _relievedUntil)
         {
             if (now >= _avoidedUntil)
             {
@@ -64,8 +66,28 @@ internal sealed class ClientService(StoreContext context)
             proofs.Ask();
         }
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : _isUnable || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : _hasFault || now < _relievedUntil || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _avoidedUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
+    }
+
+    private void Take(MemberVerdict verdict, NodeId self, IReadOnlyList<NodeId> voters)
+    {
+        var ranking = new Ranking(verdict, voters, StoreName.Registers.Number);
+        _own.Take(verdict, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
+        _hasFault = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter) && (_hasFault || AreOthersQuick(self));
+
+        // Each member judges for all, because one behind a full line gets no answers in time for a verdict of its own.
+        foreach (var voter in voters.Where(voter => verdict.Waiting.Contains((voter, StoreName.Registers.Number))))
+        {
+            if (!ranking.Serves(voter) && AreOthersQuick(voter) && ranking.HasWideLinesBeside(voter))
+            {
+                context.Links.Proofs.SendIfKnown(voter, new ReliefNotice());
+            }
+        }
+
+        // Under an overload, one member can just miss the time that the others just meet.
+        bool AreOthersQuick(NodeId member) =>
+            verdict.Able(voters.Except([member]), StoreName.Registers).Count > voters.Count / 2;
     }
 }
