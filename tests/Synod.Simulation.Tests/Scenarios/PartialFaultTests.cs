@@ -66,6 +66,20 @@ public sealed class PartialFaultTests
     [Fact]
     public void No_member_is_spare_while_a_leader_has_a_backlog() => Run(null, seed: 763);
 
+    /// <summary>Its heartbeats come and go, so it gets no verdict of its own.</summary>
+    [Theory]
+    [InlineData(59)]
+    [InlineData(1185)]
+    public void A_member_behind_a_full_line_fails_the_check_for_Redis(ulong seed) => Run(null, seed);
+
+    [Fact]
+    public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
+        new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)
+        {
+            Busy = NodeWorld.Tree,
+            RemovesVictim = true,
+        });
+
     private static void Run(Combination? combination, ulong seed = 1)
     {
         var faults = new PartialFaultWorld(seed, combination);

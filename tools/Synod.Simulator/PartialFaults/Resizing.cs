@@ -32,7 +32,8 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
 
     /// <summary>
     /// Like <c>etcdctl member remove</c>. The machine is discarded right after the answer. If the answer is lost, it
-    /// runs until the list has dropped it. A faulty member that delays its own removal is stopped, and not repaired.
+    /// runs until the list has dropped it. The faulty member itself is not repaired. It is stopped if its removal is
+    /// refused, and an accepted removal must end beside it.
     /// </summary>
     public async Task RemoveAsync(NodeMachine machine)
     {
@@ -42,9 +43,17 @@ internal sealed class Resizing(JudgedCluster cluster, ActiveFault fault)
         await CompleteAsync(
             $"{machine} is not removed",
             async () => (Tools.List is not null && EntryOf(machine) is null) || await AskAsync(removal),
-            machine == fault.Machine ? machine.Stop : null);
+            machine == fault.Machine ? StopIfRefused : null);
         Tools.Members.Remove(machine);
         StatusJudge.TakeAway(machine, losesDisk: true);
+
+        void StopIfRefused()
+        {
+            if (EntryOf(machine) is { IsVoter: true })
+            {
+                machine.Stop();
+            }
+        }
     }
 
     private MemberEntry? EntryOf(NodeMachine machine) => OperatorTools.EntryOf(machine.Settings.Name, Tools.List);

@@ -50,7 +50,7 @@ internal static class LeaderSteps
         .FirstOrDefault(next => next is not null && view.Allows(next));
 
     /// <summary>In other groups: takes one step towards the members of group 0. Members join before others leave.</summary>
-    private static MemberList? Follow(MembershipView view, MemberList target)
+    public static MemberList? Follow(MembershipView view, MemberList target)
     {
         if (target.Number < view.List.Followed)
         {

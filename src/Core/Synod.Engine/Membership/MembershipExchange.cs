@@ -24,6 +24,7 @@ internal sealed class MembershipExchange
     private readonly ChangeProgress _progress;
     private readonly ChangeWatch _watch;
     private readonly ChangeGate _gate;
+    private readonly OverdueStep _overdue;
     private readonly ReleaseGuard _releases = new();
 
     /// <summary>Null in groups other than 0.</summary>
@@ -48,6 +49,7 @@ internal sealed class MembershipExchange
             (_presence, _board.HasSettled) = (new PresenceTracker(node.Options, autopilot, _board, node.Peers), false);
         }
         _gate = new ChangeGate(_board);
+        _overdue = new OverdueStep(node.Options.Replica.ElectionTimeout);
         _changes = new OperatorChanges(node, _gate, (now, list) => Propose(now, list, host.WayToLeader));
         Reconfigured();
     }
@@ -211,6 +213,10 @@ internal sealed class MembershipExchange
         if (_host.IsLeading && view is not null && (_board.Followed is null || view.Target is not null))
         {
             TakeLeaderStep(now, view);
+        }
+        if (_overdue.Take(now, _host.IsLeading ? null : view) is { } step)
+        {
+            Propose(now, step, _host.WayToLeader);
         }
     }
 
