@@ -7,6 +7,7 @@ using Synod.Server.ObjectFiles;
 
 namespace Synod.Server.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>, IDisposable
 {
     private const ulong FirstTid = 0x03F0_0000_0000_0000;
@@ -27,7 +28,6 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task An_export_of_an_import_has_the_same_bytes()
     {
         WriteSource(Transactions);
@@ -48,7 +48,6 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_server_that_refuses_long_writes_imports_all_before_a_long_transaction()
     {
         using (var file = File.Create(Source))
@@ -83,7 +82,6 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task An_import_and_an_export_continue()
     {
         WriteSource(Transactions);
@@ -104,7 +102,6 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_transaction_above_the_limit_becomes_several()
     {
         WriteSource(21);
@@ -195,7 +192,6 @@ public sealed class ObjectsCommandTests(ServerUnderTest server) : IClassFixture<
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void An_export_has_every_object_although_a_pack_removes_the_state_of_its_beginning()
     {
         using var client = new TestClient(server, _database);

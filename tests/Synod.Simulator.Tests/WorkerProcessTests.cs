@@ -4,6 +4,7 @@ using Synod.Simulator.Soak;
 
 namespace Synod.Simulator.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class WorkerProcessTests
 {
     [Fact]
@@ -21,7 +22,6 @@ public sealed class WorkerProcessTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [Trait("System", "Linux")]
     [InlineData("echo Stack overflow. >&2; exit 134", "crash: Stack overflow.")]
     [InlineData("while :; do :; done", "endless: ")]

@@ -6,6 +6,7 @@ using Synod.Transport.Tls;
 
 namespace Synod.Transport.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class TlsTests : IAsyncLifetime, IDisposable
 {
     private readonly Certificates _certificates = new();
@@ -23,7 +24,6 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_certificate_of_another_authority_is_refused()
     {
         using var other = new Certificates();
@@ -32,7 +32,6 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void An_expired_certificate_is_refused_until_its_file_is_replaced()
     {
         _certificates.Issue("n1", ["127.0.0.1"], daysAgo: 2);
@@ -130,7 +129,6 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(2)]
     [InlineData(-2)]
     public void A_certificate_outside_its_dates_does_not_replace_the_one_in_use(int daysAgo)

@@ -14,6 +14,7 @@ using Synod.Storage.Memory;
 namespace Synod.Hosting.Tests;
 
 /// <summary>What an application's settings, tokens, files and threads may do to its node.</summary>
+[Trait("Category", "Slow")]
 public sealed class ApplicationTests : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);

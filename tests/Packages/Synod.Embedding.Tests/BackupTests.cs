@@ -11,6 +11,7 @@ namespace Synod.Embedding.Tests;
 /// <summary>
 /// An application saves its keys and its own state machines, and restores them into an empty directory.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class BackupTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-backup-");
@@ -18,7 +19,6 @@ public sealed class BackupTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_restored_node_has_its_keys_and_state_machines_also_after_a_restart()
     {
         using var backup = new MemoryStream(await SaveAsync());
@@ -38,7 +38,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task One_setting_restores_into_an_empty_directory_and_only_once()
     {
         var file = Path.Combine(_directory.FullName, "monday.backup");
@@ -63,7 +62,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task The_setting_neither_ignores_its_backup_nor_repeats_it_with_the_same_bump()
     {
         var options = Options("new", "first", "second");
@@ -87,7 +85,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public async Task A_member_that_restores_again_after_it_has_lost_its_disk_and_its_note_is_refused(int lost)
@@ -150,7 +147,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_second_restore_of_one_backup_can_continue_above_the_first()
     {
         var (backup, revision) = (await SaveAsync(), 0L);
@@ -168,7 +164,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Revisions_grow_from_one_restore_to_the_next_without_a_bump()
     {
         var (backup, revision) = (await SaveAsync(), 0L);
@@ -259,7 +254,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_program_that_cannot_read_the_restored_state_does_not_start_empty()
     {
         await SynodNode.RestoreAsync(new MemoryStream(await SaveAsync()), Options("new"));
@@ -276,7 +270,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Slices_of_any_length_come_back_as_they_were_written()
     {
         int[] lengths = [0, 1, 4 << 20, (4 << 20) - 8, 17 << 20, 0];

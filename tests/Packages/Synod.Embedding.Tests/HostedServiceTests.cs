@@ -17,6 +17,7 @@ using Synod.Storage.Memory;
 namespace Synod.Embedding.Tests;
 
 /// <summary>One instance of an application with wrong settings, wrong values or failing code.</summary>
+[Trait("Category", "Slow")]
 public sealed class HostedServiceTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-app-");

@@ -11,6 +11,7 @@ using static Synod.Embedding.Tests.Versions.BillingTests;
 namespace Synod.Embedding.Tests;
 
 /// <summary>Versions, queries, limits and signals of a typed state in a cluster.</summary>
+[Trait("Category", "Slow")]
 public sealed class TypedClusterTests : IAsyncLifetime
 {
     private readonly string _name = $"s{Guid.NewGuid():N}"; // Listeners see the nodes of all tests.

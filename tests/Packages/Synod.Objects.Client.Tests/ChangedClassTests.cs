@@ -4,6 +4,7 @@ using Synod.Objects.Client.Records;
 namespace Synod.Objects.Client.Tests;
 
 /// <summary>A program reads objects that another version of its types has written.</summary>
+[Trait("Category", "Slow")]
 public sealed class ChangedClassTests
 {
     private readonly TestDatabase _database = new();

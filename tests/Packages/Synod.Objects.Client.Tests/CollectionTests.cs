@@ -2,6 +2,7 @@ using Synod.Objects.Client.Collections;
 
 namespace Synod.Objects.Client.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class CollectionTests
 {
     private const int Many = 10_000;
@@ -26,7 +27,6 @@ public sealed class CollectionTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Only_the_parts_of_a_large_map_that_are_used_are_loaded()
     {
         var store = _database.Open<Library>();
@@ -53,7 +53,6 @@ public sealed class CollectionTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(-1)]
     public async Task Keys_can_be_added_in_any_direction(int step)
@@ -74,7 +73,6 @@ public sealed class CollectionTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -160,7 +158,6 @@ public sealed class CollectionTests
     /// Each transaction changes a part of the keys. Some of them split or remove nodes, and others must notice it.
     /// </summary>
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public async Task Merged_changes_are_the_same_as_changes_one_after_the_other(int seed)

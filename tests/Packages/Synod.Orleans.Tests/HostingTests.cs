@@ -11,6 +11,7 @@ using Synod.Client;
 namespace Synod.Orleans.Tests;
 
 /// <summary>The clustering as applications turn it on.</summary>
+[Trait("Category", "Slow")]
 public sealed class HostingTests
 {
     [Fact]
@@ -27,7 +28,6 @@ public sealed class HostingTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_silo_and_a_client_find_each_other()
     {
         await using var cluster = await SynodTestCluster.StartAsync(1);

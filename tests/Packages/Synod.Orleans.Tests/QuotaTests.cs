@@ -4,6 +4,7 @@ using Synod.Client;
 namespace Synod.Orleans.Tests;
 
 /// <summary>The records of grains and reminders in a store that has little space.</summary>
+[Trait("Category", "Slow")]
 public sealed class QuotaTests : IAsyncLifetime
 {
     private const int RecordsPerQuota = 32;
@@ -28,7 +29,6 @@ public sealed class QuotaTests : IAsyncLifetime
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task History_does_not_fill_the_store_and_an_etag_survives_its_compaction()
     {
         var idle = await WriteAsync("idle");

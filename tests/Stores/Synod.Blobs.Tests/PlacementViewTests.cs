@@ -4,6 +4,7 @@ using Synod.Paxos;
 
 namespace Synod.Blobs.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class PlacementViewTests
 {
     private static readonly TimeSpan ReplaceAfter = TimeSpan.FromMinutes(10);

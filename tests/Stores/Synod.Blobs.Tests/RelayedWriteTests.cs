@@ -6,6 +6,7 @@ using Synod.Registers.Requests;
 namespace Synod.Blobs.Tests;
 
 /// <summary>Deletions and short puts through a member without a vote, whose voter dies.</summary>
+[Trait("Category", "Slow")]
 public sealed class RelayedWriteTests
 {
     private static readonly ObjectKey Key = PlacedNodes.Bucket.KeyOf("k");
@@ -18,7 +19,6 @@ public sealed class RelayedWriteTests
     private PlacedNodes.Member Learner => _cluster.Members[3];
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData("old", null, 0, false)]
     [InlineData("old", null, 0, true)]
     [InlineData("old", "new", 0, false)]

@@ -7,6 +7,7 @@ using Synod.Registers.Requests;
 namespace Synod.Blobs.Tests;
 
 /// <summary>Passes, handovers and drains with three copies.</summary>
+[Trait("Category", "Slow")]
 public sealed class ShareTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Tests;
 
 /// <summary>Compaction: refused reads, kept versions and freed memory.</summary>
+[Trait("Category", "Slow")]
 public class CompactionTests
 {
     private readonly TestStore _store = new();

@@ -8,6 +8,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Tests;
 
 /// <summary>No request of etcd or ZeroMQ holds up the others. The tests count steps, and read no clock.</summary>
+[Trait("Category", "Slow")]
 public sealed class WorstRequestTests
 {
     private const int Keys = 20_000;
@@ -130,7 +131,6 @@ public sealed class WorstRequestTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     [Checklist("30")]
@@ -150,7 +150,6 @@ public sealed class WorstRequestTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     [Checklist("30")]
     public void A_sort_of_too_many_bytes_needs_a_limit_only_in_a_transaction()
     {
@@ -166,7 +165,6 @@ public sealed class WorstRequestTests
 
     /// <summary>The cache of embedded nodes finds its oldest entries like this, and has up to 500,000.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_sort_by_a_number_is_never_refused()
     {
         const int Entries = 320_000, Limit = 4096;

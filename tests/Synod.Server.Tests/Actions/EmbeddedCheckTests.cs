@@ -4,6 +4,7 @@ using Synod.Server.Actions;
 
 namespace Synod.Server.Tests.Actions;
 
+[Trait("Category", "Slow")]
 public sealed class EmbeddedCheckTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-check-");

@@ -13,6 +13,7 @@ using Synod.Transport.Tls;
 namespace Synod.Server.Tests.Apis;
 
 /// <summary>An API gets all that the others have from its descriptor alone.</summary>
+[Trait("Category", "Slow")]
 public sealed class FurtherApiTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
@@ -60,7 +61,6 @@ public sealed class FurtherApiTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_member_without_its_flag_hosts_its_store()
     {
         string[] peers = [$"{ServerUnderTest.FreeUrl()}", $"{ServerUnderTest.FreeUrl()}"];
@@ -76,7 +76,6 @@ public sealed class FurtherApiTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Its_port_has_TLS_and_the_certificate_names_the_user()
     {
         var (certificates, now) = (Path.Combine(_directory, "certs"), DateTimeOffset.UtcNow);

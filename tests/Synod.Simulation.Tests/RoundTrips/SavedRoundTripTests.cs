@@ -6,6 +6,7 @@ namespace Synod.Simulation.Tests.RoundTrips;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>Something happens on whole nodes at the place where a request has saved a round trip.</summary>
+[Trait("Category", "Slow")]
 public sealed class SavedRoundTripTests
 {
     [Fact]
@@ -97,7 +98,6 @@ public sealed class SavedRoundTripTests
         });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_put_is_whole_or_absent_whenever_a_node_dies() => DistantCluster.Run(static async cluster =>
     {
         var (content, outcomes) = (new string('v', 10_000), new HashSet<bool>());

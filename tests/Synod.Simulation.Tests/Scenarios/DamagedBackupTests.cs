@@ -18,6 +18,7 @@ namespace Synod.Simulation.Tests;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>Damage in a backup costs only what is damaged, and that is named.</summary>
+[Trait("Category", "Slow")]
 public sealed class DamagedBackupTests
 {
     private static readonly RestoreChoices SkippingDamage = new(null, [], SkipsDamage: true);

@@ -11,6 +11,7 @@ namespace Synod.Simulation.Tests;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>Whole nodes with discovery, when their disks or their source of addresses fail.</summary>
+[Trait("Category", "Slow")]
 public sealed class InstanceTests
 {
     [Fact]

@@ -8,10 +8,10 @@ using Synod.Simulation.WholeNodes.Shares;
 namespace Synod.Simulation.Tests;
 
 /// <summary>Whole nodes with three copies of each chunk.</summary>
+[Trait("Category", "Slow")]
 public sealed class PlacementTests
 {
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_join_writes_only_the_share_of_the_new_member() => Run(members: 4, async cluster =>
     {
         var written = cluster.Judge.Written;
@@ -25,7 +25,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void Each_founder_restores_only_its_share_and_together_they_have_every_object() => Run(5, async cluster =>
     {
         await cluster.RestoreAsync(founders: 5);
@@ -37,7 +36,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void After_a_recovery_the_other_machines_bring_their_shares_back() => Run(members: 5, async cluster =>
     {
         var (survivor, others) = (cluster.Members[0], cluster.Members[1..]);
@@ -60,7 +58,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void With_all_copies_again_the_voters_have_everything_and_a_learner_still_serves() => Run(5, async cluster =>
     {
         await cluster.SetCopiesAsync(ContentCopies.All);
@@ -71,7 +68,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void With_two_full_members_of_five_each_new_chunk_still_gets_three_copies() => Run(5, async cluster =>
     {
         cluster.Members[0].Disk.LeaveFree(400L << 20);
@@ -86,7 +82,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void New_disks_during_a_slow_move_lose_no_chunk() => Run(members: 3, async cluster =>
     {
         var voters = cluster.Members.ToList();
@@ -105,7 +100,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void New_disks_during_a_slow_upload_lose_none_of_its_chunks() => Run(members: 6, async cluster =>
     {
         var learners = cluster.Members[3..];
@@ -118,7 +112,6 @@ public sealed class PlacementTests
     });
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(0)]
     [InlineData(5)]
     public void No_status_counts_the_shares_of_learners_whose_disks_hang(int asked) => Run(members: 6, async cluster =>
@@ -140,7 +133,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_removed_member_counts_with_its_share_while_it_drains() => Run(members: 4, async cluster =>
     {
         await cluster.SettleAsync();

@@ -11,6 +11,7 @@ namespace Synod.Simulation.Tests;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>Every member of a cluster of whole nodes names what keeps a store below full strength.</summary>
+[Trait("Category", "Slow")]
 public sealed class StrengthTests
 {
     [Fact]
@@ -108,7 +109,6 @@ public sealed class StrengthTests
         });
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void A_voter_that_restarts_with_a_full_disk_is_not_ready_while_uploads_need_the_others(bool getsRoom) =>
@@ -188,7 +188,6 @@ public sealed class StrengthTests
         });
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void A_planned_replacement_shows_no_lost_failure_and_blames_no_other_member(ulong seed) =>

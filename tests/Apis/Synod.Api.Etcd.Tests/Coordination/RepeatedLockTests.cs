@@ -13,6 +13,7 @@ using Synod.Protocol.Etcd;
 namespace Synod.Api.Etcd.Tests;
 
 /// <summary>Calls with the same lease share one key. Each call here acts as if it ran on another member.</summary>
+[Trait("Category", "Slow")]
 public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
 {
     private const long Other = 1;

@@ -6,6 +6,7 @@ using Synod.Api.Etcd.Hosting;
 namespace Synod.Api.Etcd.Tests.Gateway;
 
 /// <summary>Only web pages of allowed origins may use the gateway.</summary>
+[Trait("Category", "Slow")]
 public sealed class OriginTests
 {
     private const string Put = """{"key":"ZXZpbA==","value":"MQ=="}""";

@@ -6,6 +6,7 @@ using static Synod.Engine.Tests.Values.FiledCluster;
 namespace Synod.Engine.Tests.Values;
 
 /// <summary>A member fetches a snapshot while its source has a damaged value, restarts, or stays down.</summary>
+[Trait("Category", "Slow")]
 public sealed class SnapshotFetchTests
 {
     private const int Behind = 2;
@@ -41,7 +42,6 @@ public sealed class SnapshotFetchTests
 
     /// <summary>No decree follows the first repair, so the second one replaces a snapshot of the same slot.</summary>
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void Damage_that_was_repaired_ends_no_fetch(int repairs)
@@ -62,7 +62,6 @@ public sealed class SnapshotFetchTests
 
     /// <summary>The only sound copy is in the source's journal, from where it returns through the member.</summary>
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void The_older_snapshot_is_offered_if_only_the_newer_one_names_the_damage(bool isFoundByRead)

@@ -16,12 +16,12 @@ using static Synod.Engine.Tests.Values.FiledNode;
 namespace Synod.Engine.Tests.Values;
 
 /// <summary>A store with values in files answers like one in memory, and needs bounded memory and disk.</summary>
+[Trait("Category", "Slow")]
 public sealed class ValueFileTests
 {
     private static readonly byte[] All = [0];
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     public void Random_commands_and_restarts_give_the_outcomes_of_a_store_in_memory(int seed)
@@ -399,7 +399,6 @@ public sealed class ValueFileTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public void A_value_that_is_longer_than_a_chunk_reaches_a_peer()
     {
         var (disk, slot, options) = (new MemoryDisk(), new Slot(7), new ValueOptions { MemoryBytes = 1000 });

@@ -16,6 +16,7 @@ using static Synod.Engine.Tests.Values.FiledNode;
 namespace Synod.Engine.Tests.Values;
 
 /// <summary>A member fetches a damaged value from a peer, while it serves and votes.</summary>
+[Trait("Category", "Slow")]
 public sealed class ValueRepairTests
 {
     private const int Marker = 1000;
@@ -188,7 +189,6 @@ public sealed class ValueRepairTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(65536, false)]
     [InlineData(65536, true)]
     [InlineData(8, false)] // The member has stopped taking decrees.

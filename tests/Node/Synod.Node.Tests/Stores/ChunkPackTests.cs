@@ -7,6 +7,7 @@ using Synod.Storage.Disks;
 namespace Synod.Node.Tests.Stores;
 
 /// <summary>Short chunks in a real directory.</summary>
+[Trait("Category", "Slow")]
 public sealed class ChunkPackTests : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -61,7 +62,6 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(300, 100, 3)]
     [InlineData(16, ChunkPack.ChunkBytesMax, 2)]
     [InlineData(3, ChunkPack.ChunkBytesMax + 1, 0)]
@@ -137,7 +137,6 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     [Checklist("11")]
     public async Task One_damaged_byte_costs_one_chunk_and_a_cut_only_those_behind_it()
     {
@@ -237,7 +236,6 @@ public sealed class ChunkPackTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task No_deletion_removes_a_later_write_and_reads_succeed_during_rewrites()
     {
         var (random, chunks) = (new Random(1), NewChunks(60));

@@ -5,6 +5,7 @@ using Synod.Contracts.Typed;
 namespace Synod.Embedding.Tests.Versions;
 
 /// <summary>Objects with shadowed values move and change inside a row of an earlier release.</summary>
+[Trait("Category", "Slow")]
 public sealed partial class ShadowedItemTests
 {
     private const string Lines = """[{"Id":1,"Net":10,"Gross":1},{"Id":2,"Net":20,"Gross":2}]""";

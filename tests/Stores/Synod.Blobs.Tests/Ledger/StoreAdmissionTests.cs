@@ -7,6 +7,7 @@ using Synod.Registers.Requests;
 namespace Synod.Blobs.Tests;
 
 /// <summary>When an upload may count on the copies that members have confirmed.</summary>
+[Trait("Category", "Slow")]
 public sealed class StoreAdmissionTests
 {
     private static readonly byte[] Content = [1];

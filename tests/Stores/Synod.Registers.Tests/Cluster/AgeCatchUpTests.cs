@@ -4,6 +4,7 @@ using Synod.Registers.Messages;
 namespace Synod.Registers.Tests.Cluster;
 
 /// <summary>A register ends in time and never early, although no member that saw its write has kept running.</summary>
+[Trait("Category", "Slow")]
 public sealed class AgeCatchUpTests
 {
     private const int TimeToLive = 4000;

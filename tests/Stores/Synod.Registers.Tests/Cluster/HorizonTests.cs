@@ -7,6 +7,7 @@ using Synod.Registers.Requests;
 namespace Synod.Registers.Tests.Cluster;
 
 /// <summary>A majority removes deleted registers without an absent voter, which brings no value back.</summary>
+[Trait("Category", "Slow")]
 public sealed class HorizonTests
 {
     private static readonly RegisterOptions Options = new()
