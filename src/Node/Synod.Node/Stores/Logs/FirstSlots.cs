@@ -19,6 +19,11 @@ namespace Synod.Node.Stores.Logs;
 /// </summary>
 internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
 {
+    /// <summary>
+    /// It lies far below the lowest first slot, so a voter also asks if its keys lag behind those of the first one.
+    /// </summary>
+    private const long AsksFrom = Epoch.SkippedWithoutClock / 2;
+
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<uint, NodeDirectory> _directories = new();
@@ -35,8 +40,9 @@ internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
     public Slot? Open(uint group, NodeDirectory directory, IReadOnlyList<InitialMember> voters, KeysStore keys)
     {
         _directories[group] = directory;
-        if (IsFounded(directory) || keys.CompactedRevision < Epoch.SkippedWithoutClock)
+        if (IsFounded(directory) || keys.CompactedRevision < AsksFrom)
         {
+            _chosen[group] = Slot.Zero;
             return Slot.Zero;
         }
         foreach (var name in directory.Files.OpenDisk().List())
@@ -83,7 +89,8 @@ internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
         return [.. Question, .. Encoding.ASCII.GetBytes(known)];
     }
 
-    private static Slot OwnChoice(KeysStore keys) => new((ulong)keys.CompactedRevision);
+    private static Slot OwnChoice(KeysStore keys) =>
+        keys.CompactedRevision < Epoch.SkippedWithoutClock ? Slot.Zero : new((ulong)keys.CompactedRevision);
 
     private static bool IsFounded(NodeDirectory directory) =>
         directory.Record is { Members.Count: > 0 } or { MemberList.IsEmpty: false };
