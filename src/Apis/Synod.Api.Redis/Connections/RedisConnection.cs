@@ -176,6 +176,7 @@ internal sealed class RedisConnection(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask ExecuteReceivedAsync()
     {
+        var hasAwaitedClock = false;
         while (!session.IsClosing)
         {
             if (session.Login.HasEarlyPassword)
@@ -206,8 +207,9 @@ internal sealed class RedisConnection(
                 break;
             }
             var command = _parser.Count > 0 ? ParsedCommand() : default;
-            if (_parser.Count > 0 && clock.IsUnfitFor(command))
+            if (_parser.Count > 0 && !hasAwaitedClock && clock.IsUnfitFor(command))
             {
+                hasAwaitedClock = true; // Otherwise a long pipeline would get no answer for minutes.
                 await channel.Threads.MoveToPoolAsync();
                 await clock.WaitAsync().ConfigureAwait(false);
                 command = ParsedCommand();

@@ -45,4 +45,22 @@ public sealed class CommandClockTests : IAsyncLifetime
         Assert.StartsWith("-CLUSTERDOWN", client.Ask("EXPIREAT", "k", "9000"), StringComparison.Ordinal);
         Assert.Equal("1", client.Ask("EXISTS", "k"));
     }
+
+    /// <summary>One wait reads the time 150 times.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void The_commands_of_a_pipeline_share_one_wait()
+    {
+        const int Scripts = 3;
+        _unknownReadings = 200;
+        using var client = new RespClient(_server.Port);
+
+        client.Send([.. Enumerable.Range(0, Scripts).SelectMany(_ => RespClient.Encode("EVAL", "return 1", "0"))]);
+
+        for (var script = 0; script < Scripts; script++)
+        {
+            Assert.StartsWith("-CLUSTERDOWN", client.Read(), StringComparison.Ordinal);
+        }
+        Assert.Equal("1", client.Ask("EVAL", "return 1", "0"));
+    }
 }
