@@ -41,4 +41,25 @@ public sealed class TimeOfDayTests
                 ? process.Life.TimeOfDay.Read() - new OfflineTool(right).Time.GetUtcNow().ToUnixTimeMilliseconds()
                 : null;
         });
+
+    /// <summary>Redis scripts wait for it. The pauses move each start against the rounds of the reports.</summary>
+    [Fact]
+    public void A_restarted_node_knows_it_after_one_round_of_reports() =>
+        Run(1, [], options: new(), script: static async (world, tools) =>
+        {
+            var member = tools.Members[0];
+            await tools.RestClientsAsync();
+            List<int> waits = [];
+            for (var pause = 100; pause < 2000; pause += 230)
+            {
+                member.Stop();
+                await world.Routines.DelayAsync(pause);
+                tools.Start(member);
+                await tools.ReadyAsync(member);
+                var readyAt = world.Routines.Now;
+                await tools.UntilAsync(static () => "no time", () => member.Process!.Life.TimeOfDay.Read() is not null);
+                waits.Add((int)(world.Routines.Now - readyAt).TotalMilliseconds);
+            }
+            Assert.True(waits.Max() <= 550, $"milliseconds after being ready: {string.Join(", ", waits)}");
+        });
 }

@@ -33,15 +33,26 @@ internal sealed class TimeOfDay(StoreContext context)
     /// <summary>Takes the last reports. Without a majority, the earlier agreement stays.</summary>
     public void Compare()
     {
-        var reports = context.Links.Reports;
         var voters = context.Board.List?.Voters.Voters ?? [];
-        var origins = voters
-            .Select(voter => voter == context.Keys.Options.Self ? reports.OwnClockOrigin : reports.ClockOriginOf(voter))
-            .OfType<TimeSpan>().ToList();
+        var origins = voters.Select(OriginOf).OfType<TimeSpan>().ToList();
         if (2 * origins.Count > voters.Count)
         {
             _last = new Agreement(ClockRules.Agreed(origins, _last?.Origin));
         }
+    }
+
+    private TimeSpan? OriginOf(NodeId voter)
+    {
+        var reports = context.Links.Reports;
+        if (voter == context.Keys.Options.Self)
+        {
+            return reports.OwnClockOrigin;
+        }
+        // Scripts wait for the first agreement, and an echo can take seconds. A lower bound ends nothing early.
+        // It must be near the own clock, because its report can be very late.
+        var bound = reports.EarliestClockOriginOf(voter);
+        var isUseful = _last is null && bound is not null && !ClockRules.IsWrong(bound.Value - reports.OwnClockOrigin);
+        return reports.ClockOriginOf(voter) ?? (isUseful ? bound : null);
     }
 
     /// <param name="Origin">The time since 1970 at which this node's monotonic clock was zero.</param>

@@ -49,6 +49,10 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     public TimeSpan? ClockOriginOf(NodeId member) =>
         _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor ? peer.ClockOrigin : null;
 
+    /// <summary>A lower bound of <see cref="ClockOriginOf"/>, which the first report of a peer already gives.</summary>
+    public TimeSpan? EarliestClockOriginOf(NodeId member) =>
+        _peers.GetValueOrDefault(member) is { Last: { } last } peer ? last.Clock.Wall - Running(peer.TakenAt) : null;
+
     /// <param name="copies">Returns the reports of all copies of this node.</param>
     /// <param name="facts">Returns its facts.</param>
     /// <param name="afterRound">Is called twice a second.</param>
