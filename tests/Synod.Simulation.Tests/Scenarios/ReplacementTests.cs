@@ -84,6 +84,30 @@ public sealed class ReplacementTests
             Assert.Equal(!dies, ToleranceJudge.HasChunk(slow, Content));
         });
 
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_that_has_started_with_a_full_disk_lets_another_one_be_replaced(bool isDead) =>
+        Run(1, [StoreName.Objects], async (world, tools) =>
+        {
+            var (full, old) = (tools.Members[1], tools.Members[2]);
+            await tools.RestClientsAsync();
+            await world.Routines.DelayAsync(1000);
+            await full.TerminateAsync();
+            full.Disk.LeaveFree(BelowReserveBytes);
+            tools.Start(full);
+            await world.Routines.DelayAsync(5000);
+            if (isDead)
+            {
+                old.Stop();
+            }
+
+            await tools.ReadyAsync(await tools.AddAsync());
+            await tools.RemoveAsync(old);
+            await tools.AwaitRemovalAsync();
+        });
+
     /// <summary>Without the removal on their disks, the two others would need three of four votes.</summary>
     [Theory]
     [InlineData(0)]
