@@ -67,6 +67,38 @@ public sealed class SynodNodeTests : IDisposable
         await nodes[2].DisposeAsync();
     }
 
+    /// <summary>The favourite starts while another node leads, so it cannot win by chance.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_node_with_the_highest_priority_takes_over_the_keys_and_a_state_machine()
+    {
+        var all = Array.ConvertAll(Three(), options => options.AddStateMachine<Counter>("counter"));
+        var nodes = await Task.WhenAll(all.Select(options => SynodNode.StartAsync(options)));
+        await using var second = nodes[1];
+        await using var third = nodes[2];
+        await AllVoteAsync(nodes[0]);
+        await nodes[0].DisposeAsync();
+        await Waiting.UntilAsync(() => Task.FromResult(StoresLedBy(second) + StoresLedBy(third) == 2));
+
+        all[0].LeaderPriority = 255;
+        await using var favourite = await SynodNode.StartAsync(all[0]);
+
+        await Waiting.UntilAsync(() => Task.FromResult(StoresLedBy(favourite) == 2));
+
+        static int StoresLedBy(SynodNode node) =>
+            new[] { node.Host!.Store, node.Host.Group("counter") }.Count(log => log.Status.Leader == log.Status.Self);
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(256)]
+    public async Task A_priority_out_of_range_is_named(int priority)
+    {
+        var options = Alone();
+        options.LeaderPriority = priority;
+        await AssertRefusedAsync(options, "LeaderPriority is out of range");
+    }
+
     [Fact]
     public async Task A_node_without_a_quorum_names_the_missing_members()
     {
