@@ -34,6 +34,33 @@ public sealed class ChunkPackTests : IDisposable
         _directory.Delete(recursive: true);
     }
 
+    [Theory]
+    [InlineData("15")]
+    [InlineData("packs")]
+    public async Task A_deleted_directory_fails_the_probe_until_a_restart(string name)
+    {
+        Directory.Delete(Path.Combine(_directory.FullName, name));
+        Assert.False(await _disk.ProbeAsync());
+
+        Reopen();
+        Assert.True(await _disk.ProbeAsync());
+    }
+
+    [Fact]
+    public async Task After_a_failed_write_its_directory_must_take_a_probe()
+    {
+        var chunk = NewChunks(10).First(static each => IdOf(each).Low % 64 != 0);
+        var place = new DirectoryInfo(Path.Combine(_directory.FullName, $"{IdOf(chunk).Low % 64:x2}"));
+        List<DirectoryInfo> obstacles = [place.CreateSubdirectory("unfinished"), place.CreateSubdirectory("probe")];
+
+        Assert.Equal(ChunkStatus.Failed, await _disk.KeepAsync(IdOf(chunk), chunk));
+        Assert.False(await _disk.ProbeAsync());
+        Assert.False(await _disk.ProbeAsync());
+
+        obstacles.ForEach(static obstacle => obstacle.Delete());
+        Assert.True(await _disk.ProbeAsync());
+    }
+
     [Fact]
     public async Task Chunks_that_arrive_together_share_a_file_and_equal_ones_are_stored_once()
     {

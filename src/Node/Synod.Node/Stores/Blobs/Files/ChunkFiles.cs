@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Placement;
 using Synod.Node.Machines;
-using Synod.Node.Proofs;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores.Blobs.Files;
@@ -26,7 +25,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     private readonly ChunkPacks _packs;
     private readonly PackWriter? _packWriter;
     private readonly long? _bytesMax;
-    private readonly ProbeFile _probe;
+    private readonly List<DirectoryProbe> _probes;
 
     /// <summary>The directory of the packs is the last one.</summary>
     private readonly ChunkUsage _usage = new(Directories + 1);
@@ -48,8 +47,10 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             _files.CreateDirectory(DirectoryOf(number));
             _files.Delete(Path.Combine(DirectoryOf(number), ChunkFile.Unfinished));
         }
-        _probe = new ProbeFile(_files, Path.Combine(DirectoryOf(0), ChunkFile.Unfinished), log);
         _packs = new ChunkPacks(_files, DirectoryOf(Directories), log, bytes => _usage.Add(Directories, bytes));
+        _probes =
+            [.. Enumerable.Range(0, Directories + 1).Select(at => new DirectoryProbe(_files, DirectoryOf(at), log))];
+        _probes.ForEach(static probe => probe.DeleteLeftover());
         _files.SyncDirectory(root);
         for (var i = 0; i < Threads; i++)
         {
@@ -107,11 +108,21 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         // Callers do not continue on these threads, because other chunks wait for them.
         var end = new TaskCompletionSource<ChunkStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
         if (content.Length is 0 or > ChunkPack.ChunkBytesMax
-            || _packWriter?.TryKeep(id, content, end.SetResult) != true)
+            || _packWriter?.TryKeep(id, content, Finish) != true)
         {
-            KeepSingle(id, content, end.SetResult);
+            KeepSingle(id, content, Finish);
         }
         return end.Task;
+
+        void Finish(ChunkStatus status)
+        {
+            if (status == ChunkStatus.Failed)
+            {
+                _probes[NumberOf(id)].Doubt();
+                _probes[Directories].Doubt();
+            }
+            end.SetResult(status);
+        }
     }
 
     public Task<ChunkStatus> DeleteAsync(ChunkId id)
@@ -145,11 +156,13 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         return all;
     }
 
-    /// <summary>Passes the queue of each thread, and syncs one file. A full disk is reported by itself.</summary>
+    /// <summary>Passes the queue of each thread, and syncs at least one file. A full disk has its own report.</summary>
     public async Task<bool> ProbeAsync()
     {
-        var steps = Enumerable.Range(1, Threads - 1).Select(number => RunAsync(number, static () => true)).ToList();
-        steps.Add(RunAsync<bool>(0, HasRoom ? _probe.TryWrite : static () => true));
+        _probes[0].Doubt();
+        var probes = HasRoom ? _probes : [];
+        var steps = Enumerable.Range(0, Threads).Select(thread => RunAsync(
+            thread, () => probes.Where((_, at) => at % Threads == thread).All(static probe => probe.Run()))).ToList();
         if (_packWriter is not null)
         {
             steps.Add(_packWriter.AwaitTurnAsync());
