@@ -29,6 +29,9 @@ internal sealed class MemberActions(
         --listen-s3-urls, --listen-zeo-urls and --listen-zookeeper-urls as on the others.
         """;
 
+    /// <summary>No member is ready during an election. But etcd, or a proxy for gRPC, never shows a state.</summary>
+    private const int StateAttemptsMax = 20;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DrainInterval = TimeSpan.FromSeconds(2);
 
@@ -200,6 +203,11 @@ internal sealed class MemberActions(
     private async Task AwaitCopiesAsync(string name)
     {
         var weaknesses = (await ReadStateAsync().ConfigureAwait(false))?.WeaknessesOf(name);
+        for (var attempt = 1; weaknesses is null && attempt < StateAttemptsMax; attempt++)
+        {
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+            weaknesses = (await ReadStateAsync().ConfigureAwait(false))?.WeaknessesOf(name);
+        }
         // A full disk, lost chunks and a slow machine need the operator, and not time.
         while (weaknesses?.Exists(static each => each.Cause is not ("disk_full" or "chunks_missing" or "slow")) == true)
         {
