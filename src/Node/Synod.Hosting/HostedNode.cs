@@ -99,6 +99,9 @@ public sealed class HostedNode
     /// <inheritdoc cref="TimeOfDay.Read"/>
     internal Func<long?> AgreedTime => _life.TimeOfDay.Read;
 
+    /// <inheritdoc cref="NodeHealth.SharesOverload"/>
+    internal bool SharesOverload => _life.Health.SharesOverload;
+
     internal bool AreKeysStalled => _life.Stores.Stalls.PartOf(StoreName.Keys) != StalledPart.None;
 
     /// <inheritdoc cref="NodeHealth.Content"/>

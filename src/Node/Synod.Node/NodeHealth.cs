@@ -116,6 +116,10 @@ internal sealed class NodeHealth
         }
     }
 
+    /// <inheritdoc cref="MemberVerdict.SharesOverload"/>
+    public bool SharesOverload => _keys.Membership.List is { } list
+        && _proofs.Current?.SharesOverload(_keys.Status.Self, list.Voters.Voters) == true;
+
     public bool IsDrained => _proofs.StandingOf(_keys.Status.Self).IsDrained;
 
     public int LeaderPriority => _context.Settings.LeaderPriority;

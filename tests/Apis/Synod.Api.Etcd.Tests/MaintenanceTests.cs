@@ -19,11 +19,12 @@ public sealed class MaintenanceTests : IAsyncLifetime
 
     private static readonly HttpClient s_http = new();
     private RunningApi _api = null!;
+    private volatile bool _isOverloaded;
 
     private Etcdctl Etcdctl => new(_api.Address);
 
     public async Task InitializeAsync() => _api = await RunningApi.OpenAsync(
-        static () => new EtcdApiOptions { StoreQuotaBytes = QuotaBytes });
+        () => new EtcdApiOptions { StoreQuotaBytes = QuotaBytes, SharesOverload = () => _isOverloaded });
 
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
@@ -235,6 +236,20 @@ public sealed class MaintenanceTests : IAsyncLifetime
         _api.Node.LeadershipTransfersLost = 1;
         await _api.Client.CallAsync(MoveLeader, new MoveLeaderRequest { TargetID = 0x22 }, MoveLeaderResponse.Parser);
         Assert.Equal(new NodeId(2), _api.Node.Status.Leader);
+    }
+
+    [Fact]
+    public async Task A_member_stays_ready_while_all_are_overloaded()
+    {
+        _api.Node.FailWith = Failure.TimedOut;
+        _isOverloaded = true;
+        await ExpectPageAsync(
+            "/readyz?verbose", HttpStatusCode.OK,
+            "[+]data_corruption ok\n[+]serializable_read ok\n" +
+            "[+]linearizable_read skipped: all members are overloaded\nok\n");
+        await ExpectPageAsync(
+            "/readyz/linearizable_read", HttpStatusCode.ServiceUnavailable,
+            "[-]linearizable_read failed: etcdserver: request timed out\nnot ok\n");
     }
 
     [Claim("11")]

@@ -99,6 +99,7 @@ public sealed class EtcdApi : IHttpApi
                 { Store.HasLog: false } => "REGISTERS STOPPED after a fault, which the log shows; restart this member",
                 var group => $"STORE STOPPED: {group}",
             },
+            SharesOverload = () => node.SharesOverload,
             CheckStoresAsync = async () =>
                 await node.CheckOwnStateAsync().ConfigureAwait(false) is { Problem: not null } state
                     ? state.ToString()

@@ -101,6 +101,9 @@ public sealed class EtcdApiOptions
     /// <summary>How long a call that requires a leader stays open after this member has lost the leader.</summary>
     public TimeSpan LeaderLossGrace { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>Whether the reads of this member wait because all members are overloaded.</summary>
+    internal Func<bool> SharesOverload { get; init; } = static () => false;
+
     /// <summary>Grants the limits that all clients share; null to use them as they are.</summary>
     internal MemoryLedger? Ledger { get; init; }
 

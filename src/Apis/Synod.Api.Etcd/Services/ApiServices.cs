@@ -65,7 +65,7 @@ internal sealed class ApiServices : IDisposable
         var checks = new HealthChecks(node, time);
         var health = new HealthPage(node, checks, options.FaultElsewhere);
         Pages = new Dictionary<string, PlainPage>(
-            ProbePage.All(node, checks, options.CheckStoresAsync), StringComparer.Ordinal)
+            ProbePage.All(node, checks, options.CheckStoresAsync, options.SharesOverload), StringComparer.Ordinal)
         {
             ["/health"] = health,
             ["/debug/vars"] = new VariablesPage(node, identity),

@@ -8,7 +8,11 @@ namespace Synod.Api.Etcd.Services;
 /// <summary>One check of a health probe.</summary>
 /// <param name="Name">The name of the check in <c>?exclude=</c> and in paths.</param>
 /// <param name="CheckAsync">Returns the reason of a failure, or null.</param>
-internal sealed record ProbeCheck(string Name, Func<Task<string?>> CheckAsync);
+internal sealed record ProbeCheck(string Name, Func<Task<string?>> CheckAsync)
+{
+    /// <summary>Whether an overload of all members excuses the check. Its own path knows no excuse.</summary>
+    public Func<bool>? IsExcused { get; init; }
+}
 
 /// <summary>
 /// <c>/livez</c>: fails if this member should be restarted. <c>/readyz</c>: fails if clients should use another member,
@@ -17,9 +21,11 @@ internal sealed record ProbeCheck(string Name, Func<Task<string?>> CheckAsync);
 /// </summary>
 internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : PlainPage
 {
+    private const string Overload = "all members are overloaded";
+
     /// <summary>The pages of all probes and of all checks, by path.</summary>
     public static IEnumerable<KeyValuePair<string, PlainPage>> All(
-        INode node, HealthChecks health, Func<Task<string?>>? checkStores)
+        INode node, HealthChecks health, Func<Task<string?>>? checkStores, Func<bool> sharesOverload)
     {
         // During its first start a member waits for the others. That is no failure, because a restart would not help.
         ProbeCheck[] alive =
@@ -36,7 +42,7 @@ internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : 
                 return alarms.Contains("CORRUPT") ? "alarm CORRUPT" : problem;
             }),
             new("serializable_read", () => health.ReadAsync(linearizable: false)),
-            new("linearizable_read", () => health.ReadAsync(linearizable: true)),
+            new("linearizable_read", () => health.ReadAsync(linearizable: true)) { IsExcused = sharesOverload },
             .. checkStores is null ? [] : new ProbeCheck[] { new("stores", checkStores) },
         ];
         // The whole probe omits this check, because a learner serves all requests.
@@ -48,7 +54,7 @@ internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : 
             yield return new(path, new ProbePage(node, checks));
             foreach (var check in checks)
             {
-                yield return new($"{path}/{check.Name}", new ProbePage(node, [check]));
+                yield return new($"{path}/{check.Name}", new ProbePage(node, [check with { IsExcused = null }]));
             }
         }
     }
@@ -72,6 +78,11 @@ internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : 
                 continue;
             }
             var problem = await result.ConfigureAwait(false);
+            if (problem == Overload)
+            {
+                text.Append(null, $"[+]{check.Name} skipped: {Overload}\n");
+                continue;
+            }
             text.Append(problem is null ? $"[+]{check.Name} ok\n" : $"[-]{check.Name} failed: {problem}\n");
             isHealthy &= problem is null;
         }
@@ -84,6 +95,18 @@ internal sealed class ProbePage(INode node, IReadOnlyList<ProbeCheck> checks) : 
         await Write(http, status, "text/plain; charset=utf-8", text.ToString()).ConfigureAwait(false);
     }
 
-    private Task<string?> RunAsync(ProbeCheck check) =>
-        node.Status.Fault is { } fault ? Task.FromResult<string?>(fault) : check.CheckAsync();
+    private async Task<string?> RunAsync(ProbeCheck check)
+    {
+        if (node.Status.Fault is { } fault)
+        {
+            return fault;
+        }
+        // A load balancer would not wait for the timeout of the check.
+        if (check.IsExcused?.Invoke() == true)
+        {
+            return Overload;
+        }
+        var problem = await check.CheckAsync().ConfigureAwait(false);
+        return problem is not null && check.IsExcused?.Invoke() == true ? Overload : problem;
+    }
 }

@@ -57,6 +57,15 @@ internal sealed record MemberVerdict(
     /// </summary>
     public List<NodeId> Linked(IEnumerable<NodeId> members) => Linked(members, Carries);
 
+    /// <summary>
+    /// Whether the reads of a member wait because of a load on all: each voter works, requests wait, and no majority is
+    /// quick. Its clients would gain nothing elsewhere.
+    /// </summary>
+    public bool SharesOverload(NodeId member, IReadOnlyList<NodeId> voters) =>
+        CopyOf(member, StoreName.Keys) is { Missing: ProofStep.CatchUp } && Waiting.Count > 0
+        && voters.All(new Ranking(this, voters, StoreName.Keys.Number).HasOwnSteps)
+        && Able(voters, StoreName.Keys).Count <= voters.Count / 2;
+
     public bool Carries(NodeId from, NodeId to) => from == to || Of(to)?.From(from) == LinkResult.Proved;
 
     /// <summary>

@@ -118,6 +118,23 @@ public sealed class MemberVerdictTests
         Assert.True(Of(Sound, full, full).CanRemove(new(2), Ids(1, 3)));
     }
 
+    [Fact]
+    public void An_overload_is_shared_only_if_all_voters_work_and_no_majority_is_quick()
+    {
+        Assert.True(IsShared(ProofStep.CatchUp, ProofStep.CatchUp, ProofStep.CatchUp));
+        Assert.True(IsShared(ProofStep.CatchUp, ProofStep.CatchUp, null));
+        Assert.False(IsShared(ProofStep.CatchUp, null, null));
+        Assert.False(IsShared(ProofStep.CatchUp, ProofStep.Journal, ProofStep.Journal));
+
+        static bool IsShared(params ProofStep?[] missing)
+        {
+            var sound = Of(Sound, Sound, Sound);
+            var proofs = sound.Proofs.Zip(
+                missing, static (proof, step) => proof with { Copies = [new(0, StoreCondition.Ready, step)] });
+            return (sound with { Proofs = [.. proofs], Waiting = [(new(1), 0)] }).SharesOverload(new(1), sound.Members);
+        }
+    }
+
     private static List<NodeId> Ids(params uint[] numbers) => [.. numbers.Select(static number => new NodeId(number))];
 
     /// <summary>Sound keys and links, and these copies of the objects. Null is a member that is down.</summary>
