@@ -59,7 +59,7 @@ internal static class MemberCommand
     private static Command Drain(Argument<string> member)
     {
         var undo = new Option<bool>("--undo") { Description = "End the drain. A restart of the member does that too." };
-        var command = new Command("drain", "Move all leaders away from a member. It succeeds only if that may stop.")
+        var command = new Command("drain", "Move all leaders away from a member. It fails if a stop would be unsafe.")
         {
             member, undo,
         };
