@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Synod.Client.Etcd;
@@ -15,6 +16,9 @@ internal sealed class StatusTable(
 {
     private const string Connected = "connected";
 
+    /// <summary>The others can elect a new leader while the command waits for a frozen one.</summary>
+    private static readonly TimeSpan OutdatedAfter = TimeSpan.FromSeconds(3);
+
     private static readonly string[] Headings =
         ["ENDPOINT", "ID", "NAME", "VERSION", "API", "ROLE", "TERM", "INDEX", "DB SIZE", "STATE"];
 
@@ -23,10 +27,15 @@ internal sealed class StatusTable(
     public async Task<int> PrintAsync(bool json, CancellationToken cancellation)
     {
         using var client = new EtcdClient(endpoints, timeout, credentials: credentials);
+        var watch = Stopwatch.StartNew();
         var given = await Task.WhenAll(endpoints.Select(endpoint => AskAsync(client, endpoint, cancellation)))
             .ConfigureAwait(false);
         Array.ForEach(given, row => _cluster.Require(row.Address, row.Cluster));
         var rows = await WithMembersAsync(client, given, cancellation).ConfigureAwait(false);
+        if (watch.Elapsed >= OutdatedAfter && rows.Any(static row => row.Failure is not null))
+        {
+            rows = await Task.WhenAll(rows.Select(row => RenewAsync(client, row, cancellation))).ConfigureAwait(false);
+        }
         if (json)
         {
             foreach (var row in rows)
@@ -116,6 +125,17 @@ internal sealed class StatusTable(
             ? $"{member.Name}: the member has no client address, and is not connected to the given endpoints. "
                 + "If it was just added, start it"
             : $"{member.Name}: the member has not announced a client address yet");
+    }
+
+    private static async Task<Row> RenewAsync(EtcdClient client, Row row, CancellationToken cancellation)
+    {
+        if (row is not { Status: not null, Endpoint: { } endpoint } || cancellation.IsCancellationRequested)
+        {
+            return row;
+        }
+        var renewed = await AskAsync(client, endpoint, cancellation).ConfigureAwait(false);
+        // An address of a load balancer can lead to another member each time.
+        return renewed.Member == row.Member ? renewed with { Name = row.Name } : row;
     }
 
     private static async Task<Row> AskAsync(EtcdClient client, Uri endpoint, CancellationToken cancellation)
