@@ -243,7 +243,8 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
         }
         catch (OperationCanceledException)
         {
-            await error.WriteLineAsync("synod: interrupted").ConfigureAwait(false);
+            var warning = isChange ? "; a change that was sent can still take effect" : "";
+            await error.WriteLineAsync($"synod: interrupted{warning}").ConfigureAwait(false);
             return isChange ? ExitCode.Unknown : ExitCode.Failed;
         }
     }

@@ -21,7 +21,7 @@ internal sealed class MemberActions(
 
     private const string VoterAdvice = """
         It keeps a copy of every store. To serve their clients too, add --listen-redis-urls, --listen-s3-urls,
-        --listen-zeo-urls and --listen-zookeeper-urls as on the others.
+        --listen-zeo-urls and --listen-zookeeper-urls as on the others. If they have --leader-priority, set that too.
         """;
 
     private const string LearnerAdvice = """
@@ -252,8 +252,8 @@ internal sealed class MemberActions(
             }
             catch (EtcdException e) when (e.Message.Contains("still in progress", StringComparison.Ordinal))
             {
-                await WaitAsync("Waiting until the previous change is complete, and the voters have every store ...")
-                    .ConfigureAwait(false);
+                await WaitAsync("Waiting until the previous change is complete, and the voters have every store. A "
+                    + "drained or faulty voter does not count; synod status names it ...").ConfigureAwait(false);
             }
             catch (EtcdException e) when (e.Message.Contains("not enough started", StringComparison.Ordinal))
             {

@@ -25,7 +25,7 @@ internal sealed class DrainPage(NodeLife life, ClientContext clients) : PlainPag
             ? $"{name} is not drained. It can lead again."
             : $"{name} is drained: it leads no store, and may stop now. Its next start ends the drain."),
         DrainResult.Needed => (StatusCodes.Status409Conflict,
-            $"{name} must not stop, because too few other members are ready and not drained; see synod status"),
+            $"{name} must not stop, because the other ready and undrained voters are no majority; see synod status"),
         DrainResult.StillLeads => (StatusCodes.Status409Conflict,
             $"{name} must not stop, because a store has found no other leader; see synod status"),
         DrainResult.Older => (StatusCodes.Status409Conflict,

@@ -69,7 +69,7 @@ internal static class CheckRules
            where member.IsSilent && cluster.Weaknesses.All(weakness => weakness.Member != member.Name)
            select new Finding(
                "down", member.Name, "the member does not answer",
-               "Start it, and check its log and the network. If it is lost, run synod member remove."),
+               "Start or restart it, and check its log and the network. If it is lost, run synod member remove."),
     ];
 
     private static IEnumerable<Finding> OfAlarms(ClusterFacts cluster) =>

@@ -91,7 +91,7 @@ internal static class StrengthRules
                 new Weakness(
                     stores, member.ToString(), "down",
                     member.Incarnation == 0 ? "the new member has not started" : "the member does not answer",
-                    $"Start it, and check its log and the network. If it is lost, {ifLost}."),
+                    $"Start or restart it, and check its log and the network. If it is lost, {ifLost}."),
             ];
         }
         if (ReferenceEquals(reports, CopyReport.OfWaitingCopy))
