@@ -49,11 +49,12 @@ internal sealed class ClientService(StoreContext context)
         {
             Take(verdict, self, voters);
         }
-        if (context.Links.Proofs.TakeRelief())
+        var isRelieved = context.Links.Proofs.TakeRelief();
+        if (isRelieved)
         {
             _relievedUntil = now + ReliefHoldsFor;
         }
-        if (_own.IsConfirmed(HandicapWatch.ConfirmedAfter) || now < _relievedUntil)
+        if (_own.IsConfirmed(HandicapWatch.ConfirmedAfter) || isRelieved)
         {
             if (now >= _avoidedUntil)
             {
