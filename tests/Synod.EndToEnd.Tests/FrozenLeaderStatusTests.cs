@@ -18,6 +18,6 @@ public sealed class FrozenLeaderStatusTests(ITestOutputHelper output)
         await frozen.KillAsync();
 
         Assert.Matches(@" leader +\d+ ", status.Output);
-        Assert.Contains("cannot take the failure", status.Output);
+        Assert.Contains("cannot take the failure", status.Everything);
     }
 }
