@@ -46,7 +46,7 @@ internal sealed class ProgressLine(TextWriter output) : IDisposable
         }
     }
 
-    /// <summary>Says why the copy begins again, and measures its rate anew.</summary>
+    /// <summary>Says why the copy begins again, and resets its measured rate.</summary>
     public void Restart(string reason)
     {
         RemoveBar();
