@@ -18,6 +18,16 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void Whole_nodes_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.WholeNodes, output);
 
+    /// <summary>In one test, these seeds would take so long that it counts as hung.</summary>
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(53)]
+    [InlineData(90)]
+    [InlineData(127)]
+    [InlineData(164)]
+    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
+        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
+
     [Fact]
     [Trait("Category", "Slow")]
     public void Instances_that_come_and_go_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.Discovery, output);

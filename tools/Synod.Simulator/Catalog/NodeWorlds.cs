@@ -9,10 +9,11 @@ namespace Synod.Simulator.Catalog;
 /// <summary>The worlds in which whole nodes meet an operator's mistakes, a platform, or failing parts.</summary>
 internal static class NodeWorlds
 {
+    /// <summary>The batch has four seeds for each first mistake.</summary>
     public static WorldKind WholeNodes { get; } =
         new("whole-nodes", "Whole nodes and a careless operator", RunWholeNodes)
         {
-            Batch = new(1, 200),
+            Batch = new(1, 52),
             SoakShare = 16,
         };
 
