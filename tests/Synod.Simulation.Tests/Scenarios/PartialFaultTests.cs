@@ -62,6 +62,17 @@ public sealed class PartialFaultTests
     [InlineData(134)]
     public void A_member_that_crawls_is_no_spare(ulong seed) => Run(null, seed);
 
+    /// <summary>Three members change the record of one upload, and each phase waits for the slow one.</summary>
+    [Theory]
+    [InlineData(250)]
+    [InlineData(320)]
+    [InlineData(424)]
+    public void A_spare_whose_links_crawl_is_quick_enough_for_an_upload(int milliseconds)
+    {
+        const ulong Seed = 689364831368;
+        Run(new PartialFaultWorld(Seed, null).Combination with { DelayMilliseconds = milliseconds }, Seed);
+    }
+
     /// <summary>The four followers have their proofs, but their lines are too narrow to relieve the leader.</summary>
     [Fact]
     public void No_member_is_spare_while_a_leader_has_a_backlog() => Run(null, seed: 763);

@@ -74,9 +74,9 @@ internal sealed record Proof(NodeId Member, IReadOnlyList<CopyProof> Copies, IRe
 
     /// <summary>
     /// The time for each step of a spare member, beside round trips. An election and the writes after it need up to
-    /// twenty steps in a row, and must end within ten seconds.
+    /// thirty steps in a row, if an upload meets a pass of the object store. They must end within ten seconds.
     /// </summary>
-    public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(333);
 
     /// <summary>The time for the probes of a line with about 5 Mbit/s to spare, beside round trips.</summary>
     public static readonly TimeSpan WideLineMax = TimeSpan.FromMilliseconds(60);

@@ -60,7 +60,7 @@ internal static class MissingProofs
         if (stores.Count > 0)
         {
             yield return new Weakness(
-                stores, member.ToString(), "slow", $"{step} takes more than half a second",
+                stores, member.ToString(), "slow", $"{step} takes more than a third of a second",
                 $"Check the speed and the load of {part}, and stop no other member meanwhile.");
         }
     }
