@@ -19,6 +19,9 @@ internal sealed class RemovalWorld
     /// <summary>Time passes at about this many pauses of a removal, whatever its size.</summary>
     private const int SlowPauses = 20;
 
+    /// <summary>A member that catches up also applies the removal before, which can have far more pauses.</summary>
+    private const int SlowPausesMax = 5 * SlowPauses;
+
     private readonly Chance _chance;
     private readonly int _keys;
 
@@ -91,12 +94,26 @@ internal sealed class RemovalWorld
             World.Scheduler.After(delay, () => Kill(leader, removal));
         }
         // A range pauses at each leaf of the index, and a revocation several times for each key.
-        var pauses = lease == 0 ? _keys / 32 : _keys * 4;
-        World.WorkAfterPause = _ => _chance.Below(pauses) < SlowPauses ? _chance.Milliseconds(0, 10) : TimeSpan.Zero;
+        World.WorkAfterPause = WorkOf(pauses: lease == 0 ? _keys / 32 : _keys * 4);
         removal.Begin(DropsRemovals);
         World.Run(delay);
         Demand($"reads through {follower.Name} show no key", () => readers.TrueForAll(static each => each.IsDone));
         leader.Boot();
+    }
+
+    private Func<Life, TimeSpan> WorkOf(int pauses)
+    {
+        Dictionary<Life, int> slowPauses = [];
+        return member =>
+        {
+            var before = slowPauses.GetValueOrDefault(member);
+            if (_chance.Below(pauses) >= SlowPauses || before == SlowPausesMax)
+            {
+                return TimeSpan.Zero;
+            }
+            slowPauses[member] = before + 1;
+            return _chance.Milliseconds(0, 10);
+        };
     }
 
     private static bool Serves(Machine machine) => machine.IsWell && machine.Life!.Node!.Status.Serving;
