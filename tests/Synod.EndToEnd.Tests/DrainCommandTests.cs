@@ -13,6 +13,7 @@ public sealed class DrainCommandTests(ITestOutputHelper output)
         await Task.WhenAll(cluster.Nodes.Select(cluster.WaitUntilReadyAsync));
         var entry = cluster.Nodes[0].ClientUrl;
         await LeadsAsync("n3");
+        await ExpectAsync(0, "n3 has 3", "status");
 
         await ExpectAsync(0, "n3 is drained", "member", "drain", "n3");
         Assert.NotEqual("n3", (await cluster.LeaderAsync()).Name);

@@ -31,6 +31,8 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
 
     public bool IsDrained { get; private init; }
 
+    public int LeaderPriority { get; private init; }
+
     /// <summary>Whether a member has a full disk. It then votes, but stores nothing new.</summary>
     public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
@@ -54,6 +56,7 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     {
         CanFoundAgain = page.TryGetProperty("canFoundAgain", out var founds) && founds.GetBoolean(),
         IsDrained = page.TryGetProperty("drained", out var drained) && drained.GetBoolean(),
+        LeaderPriority = page.TryGetProperty("leaderPriority", out var priority) ? priority.GetInt32() : 0,
         Content = ContentState.Read(page),
         Connected = page.TryGetProperty("connected", out var ids)
             ? [.. ids.EnumerateArray().Select(static id => id.GetString())] : null,

@@ -223,6 +223,11 @@ internal sealed class StatusTable(
                 + "In an application, remove Init. With AddSynodMember outside Development that is enough; "
                 + "otherwise also set Join.";
         }
+        if (rows.Where(static row => row.State is { LeaderPriority: > 0 }).ToList() is [_, ..] preferred)
+        {
+            var priorities = preferred.Select(static row => $"{row.Name} has {row.State!.LeaderPriority}");
+            yield return $"Leader priorities: {string.Join(", ", priorities)}.";
+        }
         foreach (var weakness in JudgeOf(rows)?.WeaknessTexts ?? [])
         {
             yield return $"Below full strength: {weakness}";
@@ -331,6 +336,7 @@ internal sealed class StatusTable(
         json.WriteNumber("failuresTolerated", state.FailuresTolerated);
         json.WriteBoolean("canFoundAgain", state.CanFoundAgain);
         json.WriteBoolean("drained", state.IsDrained);
+        json.WriteNumber("leaderPriority", state.LeaderPriority);
         WriteIfKnown("weaknesses", state.Weaknesses);
         WriteIfKnown("warnings", state.Warnings);
         WriteIfKnown("content", state.Content?.Json);
