@@ -21,4 +21,22 @@ public sealed class StopTests(ITestOutputHelper output)
         Assert.Equal(0, await node.ExitAsync());
         await node.WaitForLineAsync(" stopped");
     }
+
+    [Fact]
+    public async Task A_node_without_a_terminal_goes_on_after_a_hangup()
+    {
+        await using var cluster = await TestCluster.StartAsync(output, 1);
+        var node = cluster.Nodes[0];
+        await node.KillAsync();
+        // The last argument is --stop-with-stdin, with which every node ignores the signal.
+        node.StartUnder("bash", "-c", """exec "${@:1:$#-1}" >/dev/null""", "bash");
+        await cluster.WaitUntilReadyAsync(node);
+
+        Signals.Send(node.ProcessId, Signals.HangUp);
+        await cluster.PutEventuallyAsync("key", "value", node);
+        Signals.Send(node.ProcessId, Signals.Terminate);
+
+        Assert.Equal(0, await node.ExitAsync());
+        await node.WaitForLineAsync("SIGTERM");
+    }
 }

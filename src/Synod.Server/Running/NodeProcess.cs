@@ -42,7 +42,10 @@ internal static class NodeProcess
             log.SettingsWithoutEffect(settings);
         }
         var stop = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        StopSignals.Handle(signal => stop.TrySetResult(signal), options.StopsWithStandardInput);
+        // Windows ends a process with its console, even if all its streams are redirected.
+        var isService = !OperatingSystem.IsWindows()
+            && Console.IsInputRedirected && Console.IsOutputRedirected && Console.IsErrorRedirected;
+        StopSignals.Handle(signal => stop.TrySetResult(signal), options.StopsWithStandardInput, isService);
         if (options.StopsWithStandardInput)
         {
             WatchStandardInput(stop);

@@ -29,12 +29,14 @@ internal static class StopSignals
     /// <param name="isSupervised">
     /// Ignores SIGINT and SIGHUP: a terminal sends them to the supervisor too, which then stops this process.
     /// </param>
+    /// <param name="isService">Ignores SIGHUP, which tools send to a service after they rotate its logs.</param>
     /// <param name="beforeEndingAtOnce">Called before a second signal ends this process.</param>
-    public static void Handle(Action<string> stop, bool isSupervised = false, Action? beforeEndingAtOnce = null)
+    public static void Handle(
+        Action<string> stop, bool isSupervised = false, bool isService = false, Action? beforeEndingAtOnce = null)
     {
         Listen(PosixSignal.SIGTERM, isIgnored: false, endsAtOnce: true);
         Listen(PosixSignal.SIGINT, isIgnored: isSupervised, endsAtOnce: true);
-        Listen(PosixSignal.SIGHUP, isIgnored: isSupervised, endsAtOnce: false);
+        Listen(PosixSignal.SIGHUP, isIgnored: isSupervised || isService, endsAtOnce: false);
         _ = Raised.Task.ContinueWith(raised => RequestStop(stop, raised.Result), TaskScheduler.Default);
 
         void Listen(PosixSignal signal, bool isIgnored, bool endsAtOnce)
