@@ -109,6 +109,9 @@ class Rules(InBucket):
             self.assertTrue(b"".join(bodies)[first:last + 1] == self.get(Range=f"bytes={first}-{last}"))
         self.assertEqual((b"il", b"tail"), (self.get(Range="bytes=-2"), self.get(PartNumber=2)))
         self.fails("InvalidRange", self.get, Range=f"bytes={6 * MIB}-")
+        s3.abort_multipart_upload(**upload)
+        self.assertEqual(b"tail", self.get(PartNumber=2))
+        s3.delete_object(**self.key)
         self.fails("NoSuchUpload", s3.abort_multipart_upload, **upload)
 
     def test_versions_keep_content_metadata_and_tags(self):

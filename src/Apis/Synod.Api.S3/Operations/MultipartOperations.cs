@@ -107,16 +107,18 @@ internal static class MultipartOperations
             Xml.Checksums(version),
             Xml.Of("Location", $"{call.Scheme}://{call.Header("host")}{call.Target.RawPath}"));
 
-        bool IsResult(ObjectVersion v) => v.UploadId.Length > 0 && v.UploadId == call.Target["uploadId"]
-            && v.ETag == etag;
+        bool IsResult(ObjectVersion v) => IsFromUpload(call, v) && v.ETag == etag;
 
         List<Part> PartsIn(ObjectRecord record) => record.Versions.FirstOrDefault(IsResult) is { } completed
             ? [.. completed.Extents.Select((extent, index) => new Part(index + 1, extent, "", completed.Modified))]
             : ListedParts(Find(call, record), request);
     }
 
-    public static Task AbortAsync(S3Call call, ObjectKey key) =>
-        call.Catalog.UpdateAsync(key, record => call.Store.MakeUnique(record.WithoutMultipart(Find(call, record).Id)));
+    /// <summary>Some clients abort an upload that they have completed. That succeeds, and the object stays.</summary>
+    public static Task AbortAsync(S3Call call, ObjectKey key) => call.Catalog.UpdateAsync(key, record =>
+        record.Versions.Any(version => IsFromUpload(call, version))
+            ? record
+            : call.Store.MakeUnique(record.WithoutMultipart(Find(call, record).Id)));
 
     public static async Task ListPartsAsync(S3Call call, Bucket bucket, ObjectKey key)
     {
@@ -138,6 +140,9 @@ internal static class MultipartOperations
     }
 
     private static XElement[] Names(ObjectKey key) => [new("Bucket", key.Bucket), new("Key", key.Name)];
+
+    private static bool IsFromUpload(S3Call call, ObjectVersion version) =>
+        version.UploadId.Length > 0 && version.UploadId == call.Target["uploadId"];
 
     private static Multipart Find(S3Call call, ObjectRecord record) =>
         record.Multiparts.FirstOrDefault(upload => upload.Id == call.Target["uploadId"])
