@@ -110,6 +110,12 @@ class ReportedDefects(InBucket):
         url = presigned("PUT", self.path, {}) + "&" + urllib.parse.urlencode({"x-amz-copy-source": "/bucket/secret"})
         self.assertIn("SignatureDoesNotMatch", send("PUT", url))
 
+    def test_a_wrong_signature_names_what_a_proxy_has_changed(self):
+        url = presigned("GET", self.path, {})
+        self.assertIn("for the host 127.0.0.1:1.", send("GET", url, headers={"Host": "127.0.0.1:1"}))
+        url = url.replace("SignedHeaders=host", "SignedHeaders=host%3Bx-amz-meta-a_b")
+        self.assertIn("header x-amz-meta-a_b has not arrived", send("GET", url))
+
     def test_the_kernel_does_not_hide_the_progress_of_a_slow_download(self):
         s3.put_object(**self.key, Body=bytes(12 * MIB))
         connection = http.client.HTTPConnection(URL.removeprefix("http://"), timeout=60)

@@ -54,9 +54,10 @@ internal sealed class S3Exception(int status, string code, string message) : Exc
 
     public static S3Exception ConditionFailed() => new(412, "PreconditionFailed", "A condition does not hold.");
 
-    public static S3Exception WrongSignature() => new(
+    public static S3Exception WrongSignature(string? otherCause = null) => new(
         403, "SignatureDoesNotMatch",
-        "The signature is wrong, or the key has ended. Check the secret key, which is not the password.");
+        "The signature is wrong, or the key has ended. Check the secret key, which is not the password."
+        + (otherCause is null ? "" : $" {otherCause}"));
 
     /// <summary>Returns null for an exception that shows a bug. The server logs those.</summary>
     public static S3Exception? From(Exception e) => e switch

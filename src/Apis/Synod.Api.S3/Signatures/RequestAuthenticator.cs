@@ -39,7 +39,7 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
         if (call.IsSigned && call.Method != "OPTIONS")
         {
             var (request, chain) = (new SignedRequest(call), default(SignatureChain));
-            await VerifyAsync(call, request.AccessKey, secret => (chain = request.Verify(secret)) is not null);
+            await VerifyAsync(call, request.AccessKey, secret => (chain = request.Verify(secret)) is not null, request);
             call.Signatures = chain;
         }
     }
@@ -147,7 +147,8 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
     private static string Derive(AccessState access, string text) => Convert.ToHexStringLower(
         HMACSHA256.HashData(access.TokenKey.Span, Encoding.UTF8.GetBytes(text)), 0, SecretBytes);
 
-    private async Task VerifyAsync(S3Call call, string accessKey, Func<string, bool> hasSigned)
+    private async Task VerifyAsync(
+        S3Call call, string accessKey, Func<string, bool> hasSigned, SignedRequest? request = null)
     {
         var id = Uri.UnescapeDataString(accessKey);
         if (!await TryVerifyAsync(call, id, hasSigned))
@@ -158,7 +159,8 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
             {
                 var name = Users.Access.Users.ContainsKey(id) ? id : AccessKeyOperations.Parse(id)?.User ?? id;
                 Users.RecordFailedLogin(name, call.Client);
-                throw S3Exception.WrongSignature(); // Also for an unknown name, so that names cannot be guessed.
+                // An unknown name gets the same answer, so that names cannot be guessed.
+                throw S3Exception.WrongSignature(request?.DescribeArrival());
             }
         }
     }

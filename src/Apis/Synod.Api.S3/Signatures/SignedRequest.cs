@@ -56,6 +56,12 @@ internal sealed class SignedRequest
             : null;
     }
 
+    /// <summary>Names what a proxy may have changed in a request whose signature does not match.</summary>
+    public string DescribeArrival() =>
+        Array.Find(Field("SignedHeaders").Split(';'), name => _call.Header(name) is null) is { } missing
+            ? $"The signed header {missing} has not arrived, so a proxy may have dropped it."
+            : $"The request has arrived for the host {_call.Header("host")}. A proxy must not change the host or path.";
+
     private static S3Exception Malformed(string field) =>
         new(400, "AuthorizationHeaderMalformed", $"The field {field} of the signature is missing or malformed.");
 
