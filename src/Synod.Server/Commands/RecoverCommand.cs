@@ -28,6 +28,7 @@ internal static class RecoverCommand
           - It keeps its keys, leases, users, registers and databases. A learner has no registers.
           - Writes that reached only the other members are lost, even if they were acknowledged.
           - These can be some of the keys of a Redis transaction. A backup has only whole transactions.
+          - A lost change of a password, permission or S3 access key leaves the old one valid. Repeat recent ones.
           - A lost lock is free at once. Start the member only when the old leases and sessions have run out.
           - Registers and S3 objects can be older than the keys, if it was down or has only just got its vote.
           - Revisions, versions and fencing tokens jump above those of lost writes. Watchers must read again.

@@ -10,7 +10,8 @@ internal sealed class RestoreOptions
     public const string NextSteps =
         "Restore all members from the same file. Wait until the leases and sessions of the old cluster have run out, "
         + "because later locks are forgotten. Then start the members with synod serve, the same settings and "
-        + "--initial-cluster-state existing.";
+        + "--initial-cluster-state existing. Users, passwords, permissions and S3 access keys are those of the file, "
+        + "so revoke again what you have revoked since.";
 
     private readonly Option<long> _skip = SkipOption();
     private readonly FounderOptions _founder;
