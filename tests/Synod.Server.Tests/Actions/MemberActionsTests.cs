@@ -13,4 +13,16 @@ public sealed class MemberActionsTests
     [InlineData("zmq+ipc://run/n4", "zmq+ipc://run/n4")]
     public void The_printed_command_never_listens_on_a_host_name(string peerUrl, string expected) =>
         Assert.Equal($"--listen-peer-urls {expected}", MemberActions.PeerSettingsFor(peerUrl));
+
+    [Theory]
+    [InlineData("https://n1:2380", "http://n4:2380", true)]
+    [InlineData("https://n1:2380", "https://n4:2380", false)]
+    [InlineData("http://n1:2380", "http://n4:2380", false)]
+    [InlineData("http://n1:2380", "https://n4:2380", false)]
+    public void Only_a_plain_address_in_a_cluster_with_TLS_gets_a_warning(string present, string added, bool warns)
+    {
+        using var output = new StringWriter();
+        MemberActions.WarnOfPlainText(added, [new() { PeerURLs = { present } }], output);
+        Assert.Equal(warns, output.ToString().Contains($"uses TLS, but {added} does not", StringComparison.Ordinal));
+    }
 }
