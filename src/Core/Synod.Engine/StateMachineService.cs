@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Engine.DiskSpace;
 using Synod.Engine.Apply;
 using Synod.Engine.Requests;
 using Synod.Paxos;
@@ -70,6 +71,18 @@ public class StateMachineService
 
     /// <summary>Whether there is room for commands that take space. Called by the core actor in every turn.</summary>
     public virtual CommandRoom Room => CommandRoom.Enough;
+
+    /// <summary>Whether the peers must refuse data too. Called by the core actor in every turn.</summary>
+    internal virtual bool IsFull => false;
+
+    /// <summary>Called by the core actor.</summary>
+    internal virtual void PeerSpaceChanged(PeerSpace peers)
+    {
+    }
+
+    /// <summary>Whether there is room for one command. Called by the core actor.</summary>
+    internal virtual CommandRoom RoomFor(ReadOnlySpan<byte> command) =>
+        Room is not CommandRoom.Enough and var room && TakesSpace(command) ? room : CommandRoom.Enough;
 
     /// <summary>Whether commands wait for the space of old versions that this cursor keeps.</summary>
     internal virtual bool IsInTheWay(ISnapshotCursor cursor) => false;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Synod.Client.Coordination;
+using Synod.Coordination;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client;
@@ -65,8 +66,27 @@ public sealed class KeyTransaction
         return this;
     }
 
+    /// <summary>
+    /// Lets a transaction of at most 16 KiB use the reserve of a full store, as locks do. Use it only for the few
+    /// records without which the application cannot start or clean up, because all clients share the 4 MiB.
+    /// </summary>
+    /// <param name="key">One of the keys of the transaction. The user must be allowed to read it.</param>
+    public KeyTransaction UseReserve(string key)
+    {
+        _request.Compare.Add(ReserveMarkOf(key));
+        return this;
+    }
+
     /// <summary>The request. If a condition is not met, it reads the keys that have conditions.</summary>
     internal TxnRequest ToRequest() => _request;
+
+    internal static Compare ReserveMarkOf(string key) => new()
+    {
+        Key = ByteString.CopyFromUtf8(key),
+        Target = Compare.Types.CompareTarget.Version,
+        Result = Compare.Types.CompareResult.NotEqual,
+        Version = ReserveMark.Version,
+    };
 
     internal static PutRequest PutOf(string key, StoredValue value, long lease) => new()
     {

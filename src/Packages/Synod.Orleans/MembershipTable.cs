@@ -81,7 +81,8 @@ internal sealed class MembershipTable(
     public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken = default)
     {
         var heartbeat = new KeyTransaction().IfExists(keys.RowOf(entry.SiloAddress))
-            .Put(keys.HeartbeatOf(entry.SiloAddress), TableKeys.Encode(entry.IAmAliveTime));
+            .Put(keys.HeartbeatOf(entry.SiloAddress), TableKeys.Encode(entry.IAmAliveTime))
+            .UseReserve(keys.Version);
         (await client.Keys.CommitAsync(heartbeat, cancellationToken).ConfigureAwait(false)).EnsureDone();
     }
 
@@ -154,7 +155,7 @@ internal sealed class MembershipTable(
         var change = new KeyTransaction()
             .IfRevision(keys.Version, TableKeys.RevisionOf(version.VersionEtag)).IfRevision(row, revision)
             .Put(keys.Version, version.Version.ToString(CultureInfo.InvariantCulture))
-            .Put(row, SiloRecord.Encode(entry));
+            .Put(row, SiloRecord.Encode(entry)).UseReserve(row);
         // Orleans tells the other silos about a successful write. A vote against one of them must really be stored.
         var isOwn = entry.SiloAddress.Equals(self);
         try

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Apply;
+using Synod.Engine.DiskSpace;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Alarms;
@@ -40,6 +41,7 @@ internal sealed class KeyValueService : StateMachineService
     /// <summary>Null without a log, as during a recovery, because no value may go without its name.</summary>
     private ValueLoss? _loss;
     private IReadOnlyList<Alarm> _alarmsShown = [];
+    private volatile PeerSpace _peers = new([], HasPredecessor: false);
     private int _room;
 
     public KeyValueService(KeyValueOptions options, IKeyValueObserver? observer)
@@ -69,6 +71,25 @@ internal sealed class KeyValueService : StateMachineService
 
     /// <inheritdoc/>
     public override CommandRoom Room => (CommandRoom)Volatile.Read(ref _room);
+
+    internal override bool IsFull => _quota.Reserve.IsFull;
+
+    internal override void PeerSpaceChanged(PeerSpace peers) => _peers = peers;
+
+    internal override CommandRoom RoomFor(ReadOnlySpan<byte> command)
+    {
+        var own = Room;
+        var forData = own == CommandRoom.Enough && _peers.Full.Count > 0 ? CommandRoom.None : own;
+        if (forData == CommandRoom.Enough || !TakesSpace(command))
+        {
+            return CommandRoom.Enough;
+        }
+        if (!ReserveCommands.Contains(command))
+        {
+            return forData;
+        }
+        return _quota.Reserve.IsOpen ? CommandRoom.Enough : own;
+    }
 
     internal override bool IsInTheWay(ISnapshotCursor cursor) =>
         _quota.IsPinned && cursor is StoreCursor { KeepsCompacted: true };
@@ -108,6 +129,7 @@ internal sealed class KeyValueService : StateMachineService
     /// <inheritdoc/>
     public override void BeforeCommand(ReadOnlySpan<byte> command)
     {
+        _quota.Reserve.BeforeCommand(command);
         // A compaction can remove events of earlier commands in the same batch. Watchers that are up to date must get
         // these events first.
         if (Hub!.Watchers > 0 && CommandPeek.IsCompaction(command))
@@ -138,6 +160,7 @@ internal sealed class KeyValueService : StateMachineService
         // Event positions are the same on all replicas, so each watcher continues at its position. A watcher is
         // cancelled only if its next events were compacted.
         _store.Holds.RevokeAll(); // Otherwise slow clients would keep the replaced store in memory.
+        _quota.Reserve.Installed();
         Use((OrderedStore)state);
     }
 
@@ -164,7 +187,7 @@ internal sealed class KeyValueService : StateMachineService
         _compactor.Turn(now, isLeader, _store);
         _loss?.Turn(now, isLeader, _store);
         TurnQuota(now, isLeader);
-        _abandoned.Turn(now, isLeader, _store.Alarms, ((StateMachineNode)_host).Membership);
+        _abandoned.Turn(now, isLeader, _store.RaisedAlarms, ((StateMachineNode)_host).Membership);
         ShowAlarms();
         return hasMore ? now : Instant.Min(next, now + (Room == CommandRoom.Soon ? RoomTick : IdleTick));
     }
@@ -200,7 +223,7 @@ internal sealed class KeyValueService : StateMachineService
 
     private void TurnQuota(Instant now, bool isLeader)
     {
-        _quota.Turn(now, isLeader, _store);
+        _quota.Turn(now, isLeader, _store, _peers.HasPredecessor);
         if (_quota.IsPinned)
         {
             Readers!.GiveWay();
@@ -213,12 +236,20 @@ internal sealed class KeyValueService : StateMachineService
         }
     }
 
+    private Alarm[] AlarmsOfFullMembers() =>
+    [
+        .. from member in ((StateMachineNode)_host).Membership.List?.Members ?? []
+           where member.Id == _options.Self ? IsFull : _peers.Full.Contains(member.Id)
+           select new Alarm(member.PublicId, AlarmKind.NoSpace),
+    ];
+
     private void ShowAlarms()
     {
+        _store.ReportedAlarms = IsFull || _peers.Full.Count > 0 ? AlarmsOfFullMembers() : [];
         var alarms = _store.Alarms; // Each change of the alarms, and each installed snapshot, creates a new list.
         if (!ReferenceEquals(alarms, _alarmsShown))
         {
-            if (alarms.Count > 0 || _alarmsShown.Count > 0)
+            if (!alarms.SequenceEqual(_alarmsShown))
             {
                 _observer?.Alarms(alarms);
             }

@@ -7,8 +7,17 @@ namespace Synod.KeyValue;
 /// <content>Alarm commands and the list of alarms.</content>
 public sealed partial class OrderedStore
 {
-    /// <summary>The raised alarms, ordered by kind and then by member. The returned list never changes.</summary>
-    public IReadOnlyList<Alarm> Alarms => _space.Alarms.All;
+    /// <summary>All alarms, ordered by kind and then by member. The returned list never changes.</summary>
+    public IReadOnlyList<Alarm> Alarms => ReportedAlarms.Count == 0
+        ? RaisedAlarms
+        : [.. RaisedAlarms.Concat(ReportedAlarms.Where(alarm => !RaisedAlarms.Contains(alarm)))
+            .OrderBy(static alarm => (alarm.Kind, alarm.Member))];
+
+    /// <summary>The alarms that commands have raised. They are replicated.</summary>
+    internal IReadOnlyList<Alarm> RaisedAlarms => _space.Alarms.All;
+
+    /// <summary>The members that report a full store. This list is local, and affects no command of the log.</summary>
+    internal IReadOnlyList<Alarm> ReportedAlarms { get; set; } = [];
 
     private AlarmOutcome? CarryOutAlarm(CommandKind kind, Alarm alarm, bool wantOutcome, out StoreError error)
     {

@@ -1,3 +1,6 @@
+using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans;
 using Orleans.Runtime;
 using Synod.Client;
 
@@ -63,6 +66,43 @@ public sealed class QuotaTests : IAsyncLifetime
         _keys.RemovalFaults.Enqueue(FaultyKeys.LoseAnswer);
         var error = await Assert.ThrowsAsync<OrleansException>(() => _records.DeleteAsync("cart", etag, default));
         Assert.Contains("is unknown", error.Message);
+    }
+
+    [Fact]
+    public async Task A_silo_joins_a_full_store()
+    {
+        await FillAsync();
+        var table = new MembershipTable(
+            _cluster.Client, new TableKeys("any/", "shop"), TimeSpan.Zero, NullLogger<MembershipTable>.Instance, null,
+            default);
+        var silo = new MembershipEntry
+        {
+            SiloAddress = SiloAddress.New(IPAddress.Loopback, 11111, 1),
+            HostName = "host",
+            SiloName = "silo",
+        };
+
+        Assert.True(await table.InsertRowAsync(silo, new TableVersion(1, "0")));
+        await table.UpdateIAmAliveAsync(silo);
+        await Assert.ThrowsAsync<OrleansException>(() => WriteAsync("cart"));
+    }
+
+    [Fact]
+    public async Task The_cleaner_of_a_full_store_can_coordinate()
+    {
+        await FillAsync();
+        var client = _cluster.Client;
+
+        await using var held = await client.Locks.AcquireAsync("cleaning");
+        await using var leader = await client.Elections.CampaignAsync("cleaner", "a");
+        (await leader.ProclaimAsync("b")).EnsureDone();
+        await using var member = await client.Groups.JoinAsync("cleaners", "a", "address");
+        await Task.WhenAll(client.Barriers.ArriveAsync("start", 2), client.Barriers.ArriveAsync("start", 2));
+
+        var progress = new KeyTransaction().IfHeld(held).Put("progress", "1");
+        Assert.IsType<NotDone>(await client.Keys.CommitAsync(progress));
+        Assert.IsType<Done>(await client.Keys.CommitAsync(progress.UseReserve("progress")));
+        Assert.IsType<NotDone>(await client.Keys.CommitAsync(progress.Put("long", Content)));
     }
 
     private async Task<string> WriteAsync(string key, string? etag = null) =>

@@ -36,4 +36,7 @@ public enum PacketKind : byte
 
     /// <summary>A piece of a long frame, or a report on the bytes that have arrived.</summary>
     Flow = 11,
+
+    /// <summary>Whether the sender's state machine is full.</summary>
+    FullState = 12,
 }

@@ -62,23 +62,10 @@ internal sealed class ClientRequests
         {
             LeaderQueries.Add(query, now);
         }
-        var room = _host.NoSpace is null ? _node.Service.Room : CommandRoom.None;
-        TakeHeldCommands(now, room);
+        TakeHeldCommands(now);
         while (Commands.HasRoom && _held.Count < _options.OutstandingMax && _queues.Commands.TryTake(out var write))
         {
-            // Commands that free space are sent, because other members may have room for them.
-            if (room == CommandRoom.Enough || !_node.Service.TakesSpace(write.Command.Span))
-            {
-                Commands.Add(write, now, _feed.Batch);
-            }
-            else if (room == CommandRoom.Soon)
-            {
-                _held.Add(write, now);
-            }
-            else
-            {
-                write.Fail(Failure.NoSpace);
-            }
+            Route(write, RoomFor(write), now);
         }
         while (WaitingReads < _options.WaitingReadsMax && _queues.Reads.TryTake(out var read))
         {
@@ -132,16 +119,35 @@ internal sealed class ClientRequests
         }
     }
 
-    private void TakeHeldCommands(Instant now, CommandRoom room)
+    private void TakeHeldCommands(Instant now)
     {
-        if (room == CommandRoom.None)
+        while (Commands.HasRoom && _held.Oldest is { } write && RoomFor(write) is not CommandRoom.Soon and var room)
         {
-            _held.FailAll(Failure.NoSpace);
+            _held.TryTake(out _);
+            Route(write, room, now);
         }
-        while (room == CommandRoom.Enough && Commands.HasRoom && _held.TryTake(out var write))
+        _held.Expire(now);
+    }
+
+    /// <summary>Commands that free space pass a full disk, because other members may have room for them.</summary>
+    private CommandRoom RoomFor(CommandRequest write) =>
+        _host.NoSpace is not null && _node.Service.TakesSpace(write.Command.Span)
+            ? CommandRoom.None
+            : _node.Service.RoomFor(write.Command.Span);
+
+    private void Route(CommandRequest write, CommandRoom room, Instant now)
+    {
+        if (room == CommandRoom.Enough)
         {
             Commands.Add(write, now, _feed.Batch);
         }
-        _held.Expire(now);
+        else if (room == CommandRoom.Soon)
+        {
+            _held.Add(write, now);
+        }
+        else
+        {
+            write.Fail(Failure.NoSpace);
+        }
     }
 }

@@ -24,6 +24,7 @@ internal sealed class CoreActor
     private readonly SnapshotExchange _snapshots;
     private readonly ValueExchange _values;
     private readonly DiskSpaceExchange _disks;
+    private readonly FullStateExchange _fullStates;
     private readonly DivergenceExchange _divergence;
     private readonly ClientRequests _requests;
     private readonly PeerInput _peers;
@@ -53,7 +54,8 @@ internal sealed class CoreActor
         _divergence = new DivergenceExchange(
             node.Options, host.Configuration, node.Queues.EffectSums, node.Peers, host.ChosenUpTo);
         _requests = new ClientRequests(node, host, _feed, _disks);
-        _peers = new PeerInput(node, host, membership, _requests, snapshots, _values, _disks, _divergence);
+        _fullStates = new FullStateExchange(node.Peers, node.Service.PeerSpaceChanged);
+        _peers = new PeerInput(node, host, membership, _requests, snapshots, _values, _disks, _divergence, _fullStates);
     }
 
     /// <summary>Why the node must stop, or null.</summary>
@@ -140,6 +142,10 @@ internal sealed class CoreActor
         _disks.Turn(now, _host.NoSpace is not null);
         _requests.Take(now);
         var next = Instant.Min(_membership.Own.Next, _disks.Next);
+        // A member that applies nothing would not notice that the others have made room.
+        var isFull = _node.Service.IsFull && IsActive && !IsStalled && !IsApplyStalled && _host.NoSpace is null
+            && _host.Leader != NodeId.None;
+        next = Instant.Min(next, _fullStates.Turn(now, isFull));
         if (IsActive)
         {
             next = Instant.Min(next, TurnReplica(now));

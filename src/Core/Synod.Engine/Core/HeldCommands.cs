@@ -17,6 +17,8 @@ internal sealed class HeldCommands(TimeSpan timeout)
     /// <summary>The bytes of all waiting commands.</summary>
     public long Bytes { get; private set; }
 
+    public CommandRequest? Oldest => _waiting.TryPeek(out var oldest) ? oldest.Request : null;
+
     /// <summary>Adds a command.</summary>
     public void Add(CommandRequest request, Instant now)
     {

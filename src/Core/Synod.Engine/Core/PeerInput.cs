@@ -13,7 +13,7 @@ namespace Synod.Engine.Core;
 /// <summary>Passes each event of the links to the part of the core actor that it concerns.</summary>
 internal sealed class PeerInput(
     NodeContext node, LogHost host, MembershipExchange membership, ClientRequests requests, SnapshotExchange snapshots,
-    ValueExchange values, DiskSpaceExchange disks, DivergenceExchange divergence)
+    ValueExchange values, DiskSpaceExchange disks, DivergenceExchange divergence, FullStateExchange fullStates)
 {
     private const int EventsPerTurn = 512;
 
@@ -50,6 +50,7 @@ internal sealed class PeerInput(
                 {
                     host.Delays.Add(e.From);
                     disks.LinkUp(e.From);
+                    fullStates.LinkChanged(e);
                     values.LinkChanged(e);
                     node.Observer.Link(e.From, true, null);
                 }
@@ -59,6 +60,7 @@ internal sealed class PeerInput(
                 {
                     host.LinkDown(now, e.From);
                     membership.LinkDown(e.From);
+                    fullStates.LinkChanged(e);
                     values.LinkChanged(e);
                     node.Observer.Link(e.From, false, e.Reason);
                 }
@@ -89,6 +91,9 @@ internal sealed class PeerInput(
                 break;
             case PacketKind.DiskAlarm:
                 CountUnlessSound(disks.Take(e.From, e.Frame));
+                break;
+            case PacketKind.FullState:
+                CountUnlessSound(fullStates.Take(now, e.From, e.Frame));
                 break;
             case PacketKind.Snapshot:
                 RefuseUnlessSound(snapshots.Take(now, e.From, e.Frame), e.From, "snapshots");

@@ -79,7 +79,7 @@ internal sealed class Place : IAsyncDisposable
     {
         var request = new TxnRequest
         {
-            Compare = { HasLease() },
+            Compare = { HasLease(), KeyTransaction.ReserveMarkOf(Key) },
             Success = { new RequestOp { RequestRange = new RangeRequest { Key = KeyRange.One(Key).Key } } },
             Failure = { new RequestOp { RequestPut = KeyTransaction.PutOf(Key, value, Lease.Id) } },
         };

@@ -27,8 +27,8 @@ internal sealed class ClusterKeyRepository(SynodClient client, string prefix, Ti
     public void StoreElement(XElement element, string friendlyName)
     {
         var key = $"{prefix}{friendlyName}.{Guid.NewGuid():N}";
-        client.Keys.PutAsync(key, element.ToString(SaveOptions.DisableFormatting))
-            .GetAwaiter().GetResult().EnsureDone();
+        var change = new KeyTransaction().Put(key, element.ToString(SaveOptions.DisableFormatting)).UseReserve(key);
+        client.Keys.CommitAsync(change).GetAwaiter().GetResult().EnsureDone();
         _stored?.TrySetResult();
     }
 

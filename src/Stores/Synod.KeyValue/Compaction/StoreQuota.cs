@@ -10,8 +10,8 @@ namespace Synod.KeyValue.Compaction;
 
 /// <summary>
 /// Keeps the store of this node within its quota. It compacts the oldest history, and all of it before any write is
-/// refused. If the keys themselves fill the quota, it raises the alarm NoSpace. The alarm is a command, so all
-/// replicas refuse the same writes. It is cleared when there is space again.
+/// refused. If the keys themselves fill the quota, only the <see cref="StoreReserve"/> is left. When that needs it,
+/// this class raises the alarm NoSpace, which refuses all growth. It is cleared when there is space again.
 /// </summary>
 /// <param name="quota">Returns the quota of the memory; <see cref="long.MaxValue"/> for none.</param>
 /// <param name="member">The public id of this member, for the alarm.</param>
@@ -57,6 +57,8 @@ internal sealed class StoreQuota(
     private Instant _compactingSince = Instant.Never;
     private (long Revision, long Bytes) _deletedAtCompaction;
 
+    public StoreReserve Reserve { get; } = new();
+
     /// <summary>Whether there is space for further commands, as of the last turn.</summary>
     public CommandRoom Room { get; private set; }
 
@@ -67,7 +69,8 @@ internal sealed class StoreQuota(
     /// <param name="now">The time of the turn.</param>
     /// <param name="leads">Whether this node leads.</param>
     /// <param name="store">The store.</param>
-    public void Turn(Instant now, bool leads, OrderedStore store)
+    /// <param name="hasPredecessor">Whether a peer runs 0.4.0, which only the alarm stops.</param>
+    public void Turn(Instant now, bool leads, OrderedStore store, bool hasPredecessor)
     {
         var bytesMax = quota();
         if (bytesMax == long.MaxValue && totalBytesMax == long.MaxValue)
@@ -83,6 +86,7 @@ internal sealed class StoreQuota(
         }
 
         Room = Judge(used, bytesMax, store);
+        Reserve.Turn(now, Room, size.TotalUsedBytes, hasPredecessor);
         _compactingSince = Room != CommandRoom.Soon ? Instant.Never : Instant.Min(_compactingSince, now);
         IsPinned = Room == CommandRoom.Soon && store.HasWaste && !store.CanReclaim
             && (now - _compactingSince >= PinnedMax || used - bytesMax >= bytesMax / ExcessDivisor);
@@ -109,6 +113,12 @@ internal sealed class StoreQuota(
         {
             return CommandRoom.Soon;
         }
+        // Each use of a lock leaves history. Under a large quota, it would fill the reserve before it is compacted.
+        if (Reserve.IsHalfUsed && HasHistory(store)
+            && FreeableBytes(store) >= StoreReserve.BytesMax / WorthwhileDivisor)
+        {
+            return CommandRoom.Soon;
+        }
         if (FreeableBytes(store) < bytesMax / WorthwhileDivisor)
         {
             return CommandRoom.None;
@@ -130,8 +140,8 @@ internal sealed class StoreQuota(
     private byte[]? CommandFor(long used, long bytesMax, bool countsFiles, bool leads, OrderedStore store)
     {
         var alarm = new Alarm(member, AlarmKind.NoSpace);
-        var isRaised = store.Alarms.Count > 0 && store.Alarms.Contains(alarm);
-        if (isRaised != (Room == CommandRoom.None) && Room != CommandRoom.Soon)
+        var isRaised = store.RaisedAlarms.Count > 0 && store.RaisedAlarms.Contains(alarm);
+        if (isRaised != Reserve.NeedsAlarm && Room != CommandRoom.Soon)
         {
             return CommandWriter.AlarmChange(alarm, raises: !isRaised);
         }
