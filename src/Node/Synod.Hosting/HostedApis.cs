@@ -36,6 +36,7 @@ internal static class HostedApis
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup);
         life.Checkup.HostFacts = metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options))).Read;
         http.NodePages["/identity"] = new IdentityPage(keys.Node);
+        http.NodePages[TimePage.Path] = new TimePage(life.TimeOfDay);
         var hosted = new HostedNode(keys.Service, http, life, roundTrips)
         {
             Options = options,

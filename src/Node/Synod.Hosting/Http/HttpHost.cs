@@ -152,7 +152,7 @@ public sealed class HttpHost : IAsyncDisposable
     /// </summary>
     /// <param name="caller">The user of requests without a token; null for none.</param>
     public HttpMessageHandler CreateInProcessHandler(Caller? caller = null) =>
-        new InProcessHandler(_apis, () => _stopped is not null, caller);
+        new InProcessHandler(_apis, NodePages.GetValueOrDefault(TimePage.Path), () => _stopped is not null, caller);
 
     /// <summary>Starts to listen.</summary>
     /// <exception cref="NodeStartException">

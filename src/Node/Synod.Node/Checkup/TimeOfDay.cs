@@ -30,6 +30,32 @@ internal sealed class TimeOfDay(StoreContext context)
         return ((own - agreed).Duration() <= Tolerance ? own : agreed).Ticks / TimeSpan.TicksPerMillisecond;
     }
 
+    /// <summary>
+    /// The Unix milliseconds that the clock of each connected member has reached; null without a majority of the
+    /// voters. Learners count too, because a single voter has no other clock to compare with.
+    /// </summary>
+    public List<long>? ReadClocks()
+    {
+        if (context.Board.List is not { } list)
+        {
+            return null;
+        }
+        var reports = context.Links.Reports;
+        var running = context.Machine.Now - default(Instant);
+        var clocks = new List<long>();
+        var voters = 0;
+        foreach (var member in list.Members)
+        {
+            var isSelf = member.Id == context.Keys.Options.Self;
+            if ((isSelf ? reports.OwnClockOrigin : reports.EarliestClockOriginOf(member.Id)) is { } origin)
+            {
+                clocks.Add((origin + running).Ticks / TimeSpan.TicksPerMillisecond);
+                voters += list.Voters.Voters.Contains(member.Id) ? 1 : 0;
+            }
+        }
+        return 2 * voters > list.Voters.Voters.Count ? clocks : null;
+    }
+
     /// <summary>Takes the last reports. Without a majority, the earlier agreement stays.</summary>
     public void Compare()
     {

@@ -8,10 +8,11 @@ namespace Synod.Hosting.Http.InProcess;
 /// like requests over HTTP/2.
 /// </summary>
 /// <param name="apis">The APIs, in order.</param>
+/// <param name="time">The only page that a client in this process needs.</param>
 /// <param name="isStopped">Whether the host has stopped.</param>
 /// <param name="caller">The user of requests without a token; null for none.</param>
-internal sealed class InProcessHandler(IReadOnlyList<IHttpApi> apis, Func<bool> isStopped, Caller? caller)
-    : HttpMessageHandler
+internal sealed class InProcessHandler(
+    IReadOnlyList<IHttpApi> apis, PlainPage? time, Func<bool> isStopped, Caller? caller) : HttpMessageHandler
 {
     protected override Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancellationToken)
@@ -28,6 +29,10 @@ internal sealed class InProcessHandler(IReadOnlyList<IHttpApi> apis, Func<bool> 
             {
                 return exchange.RunAsync(serving);
             }
+        }
+        if (time is not null && exchange.Exchange.Http.Request.Path.Value == TimePage.Path)
+        {
+            return exchange.RunAsync(time.ServeAsync(exchange.Exchange.Http));
         }
         exchange.Dispose();
         return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound) { RequestMessage = request });
