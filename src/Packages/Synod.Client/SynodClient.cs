@@ -2,6 +2,7 @@ using Synod.Client.Coordination;
 using Synod.Client.Etcd;
 using Synod.Client.Keys;
 using Synod.Client.Leases;
+using Synod.Client.Scheduling;
 
 namespace Synod.Client;
 
@@ -55,6 +56,7 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
         Elections = new ElectionStore(keys, Queue);
         Barriers = new BarrierStore(requests, keys, places);
         Groups = new GroupStore(keys, places);
+        Clock = options.Clock ?? new ClusterClock(_etcd);
     }
 
     /// <summary>Reads, changes and watches keys.</summary>
@@ -80,6 +82,8 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
 
     /// <summary>The queues behind locks and elections.</summary>
     internal OwnershipQueue Queue { get; }
+
+    internal IScheduleClock Clock { get; }
 
     /// <summary>
     /// Gives up all leases, locks, elections and memberships of this client, and closes its connections. A change that

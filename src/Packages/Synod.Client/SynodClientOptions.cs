@@ -1,4 +1,5 @@
 using Synod.Client.Leases;
+using Synod.Client.Scheduling;
 
 namespace Synod.Client;
 
@@ -43,6 +44,9 @@ public sealed class SynodClientOptions
 
     /// <summary>Sends the requests; null for connections over the network.</summary>
     internal HttpMessageHandler? Connections { get; init; }
+
+    /// <summary>The time of scheduled jobs; null for that of the servers.</summary>
+    internal IScheduleClock? Clock { get; init; }
 
     /// <summary>Explains why no server answers, if the client knows; otherwise null.</summary>
     internal Func<string?> Explain { get; init; } = static () => null;

@@ -46,6 +46,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             TimeToLive = options.TimeToLive,
             Connections = new InProcessConnections(_ => this),
             Explain = () => Problem,
+            Clock = options.ScheduleClock,
         });
         Members = new SynodMembers(
             Client.Requests, (options.Members.Count > 0 || options.Discovers) && options.Network is null);

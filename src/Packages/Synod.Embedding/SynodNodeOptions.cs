@@ -168,6 +168,9 @@ public sealed class SynodNodeOptions
     /// <summary>The clock for the expiry of rows.</summary>
     internal TimeProvider Time { get; set; } = TimeProvider.System;
 
+    /// <summary>The time of scheduled jobs; null for that of the members.</summary>
+    internal SynodTestClock? ScheduleClock { get; set; }
+
     /// <summary>The state machines of the application, in the order of their registration.</summary>
     internal List<GroupOptions> StateMachines { get; } = [];
 

@@ -20,16 +20,18 @@ public sealed class SynodTestCluster : IAsyncDisposable
     /// <summary>For state machines that keep files of their own. Without state machines it is never created.</summary>
     private readonly string _directory;
 
-    private SynodTestCluster(int members, string directory, Func<int, SynodNode> create)
+    private SynodTestCluster(int members, string directory, SynodTestClock clock, Func<int, SynodNode> create)
     {
         _directory = directory;
         _create = create;
+        Clock = clock;
         _nodes = [.. Enumerable.Range(0, members).Select(create)];
         Client = new SynodClient(new SynodClientOptions
         {
             Endpoints = string.Join(',', Enumerable.Range(0, members).Select(static index => $"http://node{index}")),
             RequestTimeout = _nodes[0].Options.RequestTimeout,
             TimeToLive = _nodes[0].Options.TimeToLive,
+            Clock = clock,
             Connections = new InProcessConnections(
                 host => _nodes[int.Parse(host["node".Length..], CultureInfo.InvariantCulture)]),
         });
@@ -40,6 +42,9 @@ public sealed class SynodTestCluster : IAsyncDisposable
 
     /// <summary>A client of all nodes. If one stops, it continues with another one.</summary>
     public SynodClient Client { get; }
+
+    /// <summary>The time of the scheduled jobs that use a client of this cluster.</summary>
+    public SynodTestClock Clock { get; }
 
     /// <summary>Starts a cluster and waits until it serves requests.</summary>
     /// <param name="members">The number of nodes.</param>
@@ -53,7 +58,8 @@ public sealed class SynodTestCluster : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(members, 1);
         var (network, files) = (new MemoryNetwork(), new MemoryMedium());
         var directory = Path.Combine(Path.GetTempPath(), $"synod-test-{Guid.NewGuid():N}");
-        var cluster = new SynodTestCluster(members, directory, index =>
+        var clock = new SynodTestClock();
+        var cluster = new SynodTestCluster(members, directory, clock, index =>
         {
             var options = new SynodNodeOptions
             {
@@ -62,6 +68,7 @@ public sealed class SynodTestCluster : IAsyncDisposable
                 Network = network,
                 Files = files,
                 HeartbeatInterval = Heartbeat,
+                ScheduleClock = clock,
             };
             for (var member = 0; member < members; member++)
             {

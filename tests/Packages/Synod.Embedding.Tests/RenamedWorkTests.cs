@@ -65,7 +65,7 @@ public sealed class RenamedWorkTests
     }
 
     /// <summary>The names of the elections begin with the namespace.</summary>
-    private static async Task AllowOnlyElectionsAsync(NodeHost host, string user)
+    internal static async Task AllowOnlyElectionsAsync(NodeHost host, string user)
     {
         using var channel = GrpcChannel.ForAddress(
             "http://127.0.0.1", new() { HttpHandler = host.CreateInProcessHandler(InProcessConnections.Owner) });

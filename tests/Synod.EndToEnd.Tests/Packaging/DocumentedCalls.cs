@@ -22,6 +22,7 @@ internal static class DocumentedCalls
             public static void AddTo(IServiceCollection services)
             {
                 services.AddServiceDiscovery().AddSynodCache().AddLeaderElected<Cleanup>();
+                services.AddScheduled<Tick>("tick", "* * * * * *", options => options.TimeZone = "Europe/Berlin");
                 services.AddDataProtection().PersistKeysToSynod();
             }
 
@@ -50,6 +51,7 @@ internal static class DocumentedCalls
                 await cache.SetStringAsync("entry", "cached");
                 var protector = services.GetRequiredService<IDataProtectionProvider>().CreateProtector("test");
                 await node.Members.RemoveAsync("absent");
+                await keys.WatchAsync("tick").FirstAsync();
 
                 return string.Join(
                     ", ", $"keys {listed.Entries.Count} {change.Entry.Value}", held.Name,
@@ -101,6 +103,12 @@ internal static class DocumentedCalls
         {
             public Task RunAsync(ILeadership leadership, CancellationToken stoppingToken) =>
                 keys.PutAsync("config/Cleanup", "runs", stoppingToken);
+        }
+
+        internal sealed class Tick(IKeys keys) : IScheduledJob
+        {
+            public Task RunAsync(ScheduledRun run, CancellationToken cancellationToken) =>
+                keys.PutAsync("tick", run.Id, cancellationToken);
         }
 
         internal enum Status { New, Paid }

@@ -134,6 +134,15 @@ internal sealed class EtcdClient : IDisposable
         }
     }
 
+    /// <summary>Requests a page at exactly this endpoint, without a login. The caller disposes the response.</summary>
+    internal async Task<HttpResponseMessage> GetPageAsync(Uri endpoint, string path, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(_timeout);
+        return await _http.GetAsync(new Uri(_credentials.AddressOf(endpoint), path), deadline.Token)
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Reads a snapshot of the first endpoint's state, piece by piece.</summary>
     /// <exception cref="EtcdException">The stream broke. The pieces so far must be discarded.</exception>
     public async IAsyncEnumerable<SnapshotResponse> SnapshotAsync(

@@ -13,13 +13,17 @@ public static class SynodTestingExtensions
     /// <summary>
     /// Makes the application's node an empty cluster of one in memory, whatever its settings say about members,
     /// ports and directories. Call it in <c>ConfigureServices</c> of a <c>WebApplicationFactory</c>, so that tests can
-    /// run side by side. All data ends with the application.
+    /// run side by side. All data ends with the application. Scheduled jobs follow the service
+    /// <see cref="SynodTestClock"/>.
     /// </summary>
     /// <param name="services">The services of the application, before or after <c>AddSynodMember</c>.</param>
     public static IServiceCollection UseSynodTestCluster(this IServiceCollection services)
     {
         services.AddSingleton(static _ => new TemporaryDirectory());
         services.AddOptions<SynodNodeOptions>().PostConfigure<TemporaryDirectory, IConfiguration>(Isolate);
+        services.AddSingleton(static _ => new SynodTestClock());
+        services.AddOptions<SynodNodeOptions>()
+            .PostConfigure<SynodTestClock>(static (options, clock) => options.ScheduleClock = clock);
         return services;
     }
 

@@ -1,0 +1,117 @@
+namespace Synod.Client.Scheduling;
+
+/// <summary>The pure decisions of the instance that holds the lock of a job. See docs/decisions/0118.</summary>
+internal sealed class ScheduleRules(Schedule schedule, long token, string instance)
+{
+    /// <summary>A job that kills its process would otherwise kill all instances in turn, forever.</summary>
+    public const int AttemptsMax = 10;
+
+    /// <summary>Bounds the work of one decision. Further decisions record the rest.</summary>
+    public const int MissedPerEntryMax = 100_000;
+
+    /// <summary>Bounds the runs that follow the correction of a clock, which can have shown 1970.</summary>
+    public static readonly TimeSpan ClockDelayMax = TimeSpan.FromDays(2);
+
+    /// <summary>Readings of right clocks differ by less, also those from the Date header of HTTP.</summary>
+    public static readonly TimeSpan ClockNoise = TimeSpan.FromSeconds(3);
+
+    private Timetable Own => schedule.Timetable;
+
+    /// <summary>The record to store next; null if there is nothing to do before its next occurrence.</summary>
+    /// <param name="record">The stored record. The run of its claim, if it has one, has lost the lock.</param>
+    /// <param name="now">The time.</param>
+    public ScheduleRecord? Decide(ScheduleRecord? record, TimeBounds now)
+    {
+        if (record is null)
+        {
+            return new ScheduleRecord(Own.Expression, Own.Zone.Id, Own.After(now.Earliest), []);
+        }
+        if (record.Running is { } claim)
+        {
+            return schedule.Options.RepeatInterrupted && claim.Attempt < AttemptsMax
+                ? record with { Running = new RunClaim(claim.Time, claim.Attempt + 1, token, instance) }
+                : record.With(RecordedOutcome.Of(claim, RunOutcome.Interrupted));
+        }
+        var changed = record.Next <= now.Earliest
+            ? ClaimOrMiss(EndClockDelay(record, now), now)
+            : NoteClockDelay(record, now);
+        changed = AdoptTimetable(changed, now);
+        return ReferenceEquals(changed, record) ? null : changed;
+    }
+
+    private static TimeSpan DelayOf(TimeBounds now) => now.Width < ClockDelayMax ? now.Width : ClockDelayMax;
+
+    /// <summary>The delay is stored, because another instance can hold the lock when the clock is corrected.</summary>
+    private static ScheduleRecord NoteClockDelay(ScheduleRecord record, TimeBounds now) =>
+        (DelayOf(now) - record.ClockDelay).Duration() > ClockNoise || record.ClockDelayUntil is not null
+            ? record with { ClockDelay = DelayOf(now), ClockDelayUntil = null }
+            : record;
+
+    /// <summary>A job gets the length of the delay to catch up. One that is never idle would stay behind.</summary>
+    private static ScheduleRecord EndClockDelay(ScheduleRecord record, TimeBounds now)
+    {
+        if (record.Next > record.ClockDelayUntil)
+        {
+            return NoteClockDelay(record, now);
+        }
+        return record.ClockDelayUntil is null && record.ClockDelay - DelayOf(now) > ClockNoise
+            ? record with { ClockDelayUntil = now.Earliest + record.ClockDelay }
+            : record;
+    }
+
+    private ScheduleRecord ClaimOrMiss(ScheduleRecord record, TimeBounds now)
+    {
+        var timetable = TimetableOf(record);
+        var excused = now.Earliest - record.ClockDelay;
+        var next = record.Next;
+        var lastMissed = next;
+        var missed = 0;
+        while (missed < MissedPerEntryMax && IsMissed(next, timetable, excused))
+        {
+            lastMissed = next;
+            next = timetable.After(next);
+            missed++;
+        }
+        if (missed > 0)
+        {
+            return record.With(new RecordedOutcome(lastMissed, RunOutcome.Missed, missed)) with { Next = next };
+        }
+        return record with
+        {
+            Running = new RunClaim(next, Attempt: 1, token, instance),
+            LastRun = next,
+            Next = timetable.After(next),
+        };
+    }
+
+    private bool IsMissed(DateTimeOffset occurrence, Timetable timetable, DateTimeOffset now) =>
+        (!schedule.Options.RepeatMissed && now - occurrence > schedule.Options.MissedAfter)
+        || timetable.After(occurrence) <= now;
+
+    /// <summary>
+    /// A new expression counts from now, because a deployment would otherwise start a run. It waits until no occurrence
+    /// of the old one is due, because a deployment would otherwise lose one.
+    /// </summary>
+    private ScheduleRecord AdoptTimetable(ScheduleRecord record, TimeBounds now)
+    {
+        if (Own.IsThatOf(record) || record.Next <= now.Earliest)
+        {
+            return record;
+        }
+        // A clock that is behind must not bring back an occurrence that has its outcome.
+        var from = record.Newest?.Time > now.Earliest ? record.Newest.Time : now.Earliest;
+        return record with { Expression = Own.Expression, TimeZone = Own.Zone.Id, Next = Own.After(from) };
+    }
+
+    private Timetable TimetableOf(ScheduleRecord record)
+    {
+        try
+        {
+            return Own.IsThatOf(record) ? Own : new Timetable(record.Expression, record.TimeZone);
+        }
+        catch (FormatException)
+        {
+            return Own; // This machine lacks the former time zone. The stored next occurrence still counts.
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using System.Globalization;
+using Synod.Client.Scheduling;
+
+namespace Synod.Client.Tests.Scheduling;
+
+/// <summary>Most cases are those that users of Hangfire and of Kubernetes' CronJob report.</summary>
+public sealed class ScheduleRulesTests
+{
+    private const string Nightly = "0 3 * * *";
+
+    private readonly ScheduleOptions _options = new();
+    private ScheduleRecord? _record;
+
+    [Theory]
+    [InlineData("job", "0 3 * *", "UTC", "no cron expression")]
+    [InlineData("job", "0 25 * * *", "UTC", "no cron expression")]
+    [InlineData("job", "H 3 * * *", "UTC", "no cron expression")]
+    [InlineData("job", null, "UTC", "no cron expression")]
+    [InlineData("job", "0 3 30 2 *", "UTC", "never occurs")]
+    [InlineData("job", Nightly, "Europe/Atlantis", "time zone")]
+    [InlineData("job", Nightly, null, "time zone")]
+    [InlineData("job/runner", Nightly, "UTC", "slash")]
+    public void A_wrong_schedule_is_refused(string name, string? cron, string? zone, string reason) => Assert.Contains(
+        reason, Assert.Throws<ArgumentException>(() => Schedule.Of(name, cron!, new() { TimeZone = zone! })).Message);
+
+    [Theory]
+    [InlineData("30 2 * * *", "03-27 12:00", "03-28 01:00", "03-29 00:30")]
+    [InlineData("30 2 * * *", "10-30 12:00", "10-31 00:30", "11-01 01:30")]
+    [InlineData("30 * * * *", "03-28 00:00", "03-28 00:30", "03-28 01:00")]
+    [InlineData("30 * * * *", "10-31 00:00", "10-31 00:30", "10-31 01:30")]
+    [InlineData("* * * * *", "10-31 00:58", "10-31 00:59", "10-31 01:00")]
+    public void Summer_time_loses_and_doubles_nothing(string cron, string from, string first, string second)
+    {
+        var timetable = new Timetable(cron, "Europe/Berlin");
+        Assert.Equal(At(first), timetable.After(At(from)));
+        Assert.Equal(At(second), timetable.After(At(first)));
+    }
+
+    [Fact]
+    public void Neither_a_first_start_nor_a_restart_nor_a_new_expression_starts_a_run()
+    {
+        _options.RepeatMissed = true;
+        Assert.Empty(Runs(Nightly, "01-01 03:01"));
+        Assert.Single(Runs(Nightly, "01-02 03:00"));
+        Assert.Empty(Runs(Nightly, "01-02 03:00"));
+        Assert.Empty(Runs("0 4 * * *", "01-02 15:00"));
+        Assert.Equal(At("01-03 04:00"), _record!.Next);
+    }
+
+    [Fact]
+    public void A_new_version_runs_the_occurrence_that_the_old_one_has_left()
+    {
+        Runs(Nightly, "01-01 02:59");
+        Assert.Equal([At("01-01 03:00")], Runs("0 2 * * *", "01-01 03:01"));
+        Assert.Equal(At("01-02 02:00"), _record!.Next);
+    }
+
+    [Theory]
+    [InlineData(false, 0, 3)]
+    [InlineData(true, 1, 2)]
+    public void A_late_run_is_a_choice_and_never_more_than_one(bool repeats, int runs, int missed)
+    {
+        _options.RepeatMissed = repeats;
+        Runs(Nightly, "01-01 00:00");
+        Assert.Equal(Enumerable.Repeat(At("01-03 03:00"), runs), Runs(Nightly, "01-03 12:00"));
+        Assert.Equal(missed, Missed());
+    }
+
+    [Fact]
+    public void A_schedule_goes_on_after_any_number_of_missed_runs()
+    {
+        Runs("* * * * * *", "01-01 00:00");
+        Assert.Equal([At("01-03 00:00")], Runs("* * * * * *", "01-03 00:00"));
+        Assert.Equal((2 * 86_400) - 1, Missed());
+    }
+
+    [Fact]
+    public void The_runs_that_a_wrong_clock_has_delayed_follow_its_correction()
+    {
+        const string Hourly = "0 * * * *";
+        Runs(Hourly, "01-02 00:30");
+        Assert.Empty(Runs(Hourly, "01-01 01:00", otherClock: "01-02 01:00"));
+        Assert.Equal([At("01-02 01:00"), At("01-02 02:00")], Runs(Hourly, "01-02 02:30"));
+        Assert.Empty(Runs(Hourly, "01-02 03:30"));
+    }
+
+    [Fact]
+    public void A_job_that_is_never_idle_does_not_stay_behind_after_a_wrong_clock()
+    {
+        const string Hourly = "0 * * * *";
+        _options.RepeatMissed = true;
+        Runs(Hourly, "01-01 00:30", otherClock: "01-01 03:30");
+        for (var hour = 4; hour <= 20; hour += 2)
+        {
+            Runs(Hourly, $"01-01 {hour:00}:00", runsMax: 1);
+        }
+        Assert.Equal(At("01-01 20:00"), _record!.LastRun);
+    }
+
+    [Fact]
+    public void A_job_that_kills_its_process_is_given_up()
+    {
+        _options.RepeatInterrupted = true;
+        Runs(Nightly, "01-01 00:00");
+        for (var token = 0; token <= ScheduleRules.AttemptsMax; token++)
+        {
+            _record = new ScheduleRules(Schedule.Of("job", Nightly, _options), token, "a")
+                .Decide(_record, new(At("01-01 03:00"), At("01-01 03:00")));
+        }
+        Assert.Equal(RunOutcome.Interrupted, Assert.Single(_record!.History).Outcome);
+        Assert.Equal(ScheduleRules.AttemptsMax, _record.Newest!.Claim!.Attempt);
+    }
+
+    [Fact]
+    public void The_stored_form_stays_the_same()
+    {
+        var stored = """
+            {"expression":"0 3 * * *","timeZone":"UTC","next":"2027-01-02T03:00:00+00:00","history":[{"time":
+            "2027-01-01T03:00:00+00:00","outcome":"Succeeded","count":1,"claim":{"time":"2027-01-01T03:00:00+00:00",
+            "attempt":1,"token":7,"instance":"a"}}],"lastRun":"2027-01-01T03:00:00+00:00",
+            "lastSuccess":"2027-01-01T03:00:00+00:00","clockDelay":"00:00:00"}
+            """.ReplaceLineEndings("");
+        Runs(Nightly, "01-01 00:00");
+        Runs(Nightly, "01-01 03:00");
+        Assert.Equal(stored, _record!.Write().ToString());
+        Assert.Equal(stored, ScheduleRecord.Read(stored).Write().ToString());
+    }
+
+    private static DateTimeOffset At(string time) =>
+        DateTimeOffset.Parse($"2027-{time}Z", CultureInfo.InvariantCulture);
+
+    private int Missed() =>
+        _record!.History.Where(static each => each.Outcome == RunOutcome.Missed).Sum(static each => each.Count);
+
+    /// <summary>The occurrences that a new holder runs at one moment.</summary>
+    private List<DateTimeOffset> Runs(string cron, string now, string? otherClock = null, int runsMax = 100)
+    {
+        var rules = new ScheduleRules(Schedule.Of("job", cron, _options), token: 7, "a");
+        var runs = new List<DateTimeOffset>();
+        while (runs.Count < runsMax && rules.Decide(_record, new(At(now), At(otherClock ?? now))) is { } changed)
+        {
+            _record = changed;
+            if (changed.Running is { } claim)
+            {
+                runs.Add(claim.Time);
+                _record = changed.With(RecordedOutcome.Of(claim, RunOutcome.Succeeded));
+            }
+        }
+        return runs;
+    }
+}
