@@ -18,6 +18,7 @@ internal static class WorldKinds
         ApiWorlds.Tree,
         ApiWorlds.Redis,
         ApiWorlds.Locks,
+        ScheduleWorlds.Schedules,
         NodeWorlds.WholeNodes,
         NodeWorlds.Discovery,
         NodeWorlds.Breakdowns,
