@@ -44,6 +44,23 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
     }
 
     [Fact]
+    public async Task A_schedule_shows_its_last_and_next_runs()
+    {
+        await PutAsync("synod/schedules/closing", """
+            {"expression":"0 3 * * *","timeZone":"UTC","next":"2027-01-05T03:00:00+00:00",
+            "running":{"time":"2027-01-04T03:00:00+00:00","attempt":1,"token":1,"instance":"web-1"},
+            "history":[{"time":"2027-01-03T03:00:00+00:00","outcome":"Missed","count":3}]}
+            """);
+        await PutAsync("synod/schedules/other", "no record");
+        await Page.GotoAsync("/#schedules");
+        await SeeAsync("Next run: 2027-01-05 03:00:00 UTC");
+        await SeeAsync("2027-01-03 03:00:00 UTC, and 2 before");
+        await SeeAsync("No running instance has this job");
+        await Expect(Page.Locator("td:nth-child(2)")).ToHaveTextAsync(["lock lost", "missed"]);
+        await AssertAccessibleAsync();
+    }
+
+    [Fact]
     public async Task The_holder_of_a_lock_is_shown_if_its_lease_is_negative()
     {
         await CallAsync("lease/grant", new { ID = -2, TTL = 3600 });

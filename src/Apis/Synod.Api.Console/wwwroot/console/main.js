@@ -10,12 +10,14 @@ import { keys } from './pages/keys.js';
 import { buckets, objects, registers, tree } from './pages/stores.js';
 import { tables } from './pages/rows.js';
 import { elections, leases, locks } from './pages/coordination.js';
+import { schedules } from './pages/schedules.js';
 
 const RECONNECT_MS = 1000;
 const POLLING_MS = 300000;
 const STORE_PAGES = ['tables', 'registers', 'objects', 'buckets', 'tree'];
 const pages = {
   overview, members, groups, alarms, check, keys, tables, registers, objects, buckets, tree, leases, locks, elections,
+  schedules,
 };
 let page, leaving;
 

@@ -1,0 +1,61 @@
+// The jobs of AddScheduled; see ScheduleRecord in Synod.Client for the format.
+import { badge, h } from '../shared/dom.js';
+import { call } from '../api.js';
+import { decode, keyAfter, number, rangeOf, shown } from '../format.js';
+import { ROWS_MAX, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
+
+const PREFIX = 'synod/schedules/';
+
+const utc = time => `${String(time).slice(0, 19).replace('T', ' ')} UTC`;
+
+function recordOf({ value }) {
+  try {
+    const record = JSON.parse(decode(value));
+    return record?.expression && record.next && Array.isArray(record.history) ? record : null;
+  } catch {
+    return null; // The prefix also has the keys of locks.
+  }
+}
+
+async function runnerOf(key) {
+  const range = { key: btoa(`${atob(key)}/runner/`), range_end: btoa(`${atob(key)}/runner0`) };
+  return (await call('kv/range', { ...range, limit: 1, sort_target: 'CREATE', sort_order: 'ASCEND' })).kvs?.[0];
+}
+
+const rowOf = ({ time, outcome, count, claim, seconds }) => [
+  count > 1 ? `${utc(time)}, and ${number(count - 1)} before` : utc(time),
+  badge(outcome.toLowerCase(), ['Succeeded', 'Running'].includes(outcome) ? 'good' : 'bad'),
+  seconds == null ? '–' : `${number(seconds, 1)} s`,
+  claim?.instance ?? '–',
+  claim?.attempt ?? '–',
+];
+
+async function jobCard(kv) {
+  const { expression, timeZone, next, running, history } = recordOf(kv);
+  const runner = await runnerOf(kv.key);
+  const open = running
+    ? [{ time: running.time, claim: running, outcome: Number(runner?.create_revision) === running.token ? 'Running' : 'Lock lost' }]
+    : [];
+  return card(shown(kv.key),
+    h('p', {}, code(expression), ` in ${timeZone}. Next run: ${utc(next)}${runner ? `, on ${shown(runner.value)}` : ''}.`),
+    !runner && h('p', { class: 'notice' }, 'No running instance has this job. If you have removed the job, delete its key.'),
+    table(`Runs of ${shown(kv.key)}`, ['Due', 'Outcome', 'Duration', 'Instance', 'Attempt'],
+      [...open, ...history].map(rowOf), 'No run yet.'));
+}
+
+export function schedules() {
+  const form = prefixForm(() => list.restart());
+  const list = pagedList(async from => {
+    const prefix = form.submitted || PREFIX;
+    const { kvs = [], more } = await call('kv/range', { ...rangeOf(prefix), ...from && { key: from }, limit: ROWS_MAX });
+    const cards = await Promise.all(kvs.filter(recordOf).map(jobCard));
+    return {
+      next: more ? keyAfter(kvs.at(-1).key) : null,
+      content: cards.length ? cards : card(null, empty(`No scheduled jobs ${more || from ? 'among these keys' : `below ${prefix}`}.`)),
+    };
+  });
+  return {
+    content: [heading('Schedules', 'The jobs of AddScheduled. Enter the KeyPrefix of a job that has its own.'), form, list.element],
+    update: report => list.follow(report.store.revision),
+  };
+}
