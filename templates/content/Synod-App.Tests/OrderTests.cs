@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Synod;
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Xunit;
@@ -57,6 +58,18 @@ public sealed class OrderTests
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await shipping).StatusCode);
         Assert.Equal(new OrderRow("pen", IsShipped: false), await http.GetFromJsonAsync<OrderRow>("/orders/1"));
+    }
+
+    [Fact]
+    public async Task The_orders_are_counted_each_night()
+    {
+        await using var application = NewApplication();
+        await PlaceOrderAsync(application);
+
+        await application.Services.GetRequiredService<SynodTestClock>().AdvanceAsync(TimeSpan.FromDays(1));
+
+        var report = await application.Services.GetRequiredService<IKeys>().GetAsync(NightlyJob.Key);
+        Assert.StartsWith("orders: 1,", report?.Value.ToString());
     }
 
     private static WebApplicationFactory<Program> NewApplication(ICarrier? carrier = null) =>

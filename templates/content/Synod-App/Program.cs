@@ -4,9 +4,10 @@ using Synod.Client;
 
 var builder = WebApplication.CreateBuilder(args);
 
-// The settings are in the section "Synod" of the configuration. The cluster stores both names, so never change them.
+// The settings are in the section "Synod" of the configuration. The cluster stores these names, so never change them.
 builder.Services.AddSynodMember().AddStateMachine<OrderState>("orders");
 builder.Services.AddLeaderElected<ReportJob>("report");
+builder.Services.AddScheduled<NightlyJob>("nightly", "0 3 * * *"); // At 03:00 UTC.
 builder.Services.AddSingleton<ShippingService>();
 builder.Services.AddSingleton<ICarrier, LoggingCarrier>();
 builder.Services.AddProblemDetails();
