@@ -26,6 +26,7 @@
   - href: dotnet/hosting-synod-in-dotnet.md
   - href: dotnet/discovery.md
   - href: dotnet/recipes-in-csharp.md
+  - href: dotnet/scheduled-jobs.md
   - href: dotnet/typed-state.md
   - href: dotnet/tables.md
   - href: dotnet/new-versions-of-a-typed-state.md
@@ -158,6 +159,7 @@
     - href: decisions/0100-long-registers-change-by-patches.md
     - href: decisions/0110-operators-reach-rows-through-the-application.md
     - href: decisions/0113-grains-and-reminders-repeat-only-conditional-writes.md
+    - href: decisions/0118-a-schedule-is-one-record-under-a-lock.md
     - href: decisions/0114-the-template-starts-its-cluster-with-a-csharp-program.md
     - href: decisions/0115-an-uncertain-value-is-marked-and-only-its-reader-fails.md
     - href: decisions/0116-a-member-counts-only-with-a-proof.md
