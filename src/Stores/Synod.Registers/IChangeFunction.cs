@@ -46,6 +46,12 @@ public readonly record struct ChangeResult
     /// <summary>The answer to the client. Registers keep the outcomes of recent changes, so it should be
     /// short.</summary>
     public ReadOnlyMemory<byte> Outcome { get; init; }
+
+    /// <summary>Whether the payload is a lock, for which a full store has a reserve.</summary>
+    internal bool IsLock { get; init; }
+
+    /// <summary>If set, the change writes only in the turn of this caller.</summary>
+    internal Changes.Contender Contender { get; init; }
 }
 
 /// <summary>

@@ -42,6 +42,7 @@ public sealed class FullRegistersTests(ITestOutputHelper output)
         byte[] pipeline = [.. Command("STRLEN", 2), .. Command("APPEND", 2, "x"), .. Command("STRLEN", 2)];
         Assert.Null(await RunAsync(new Step(pipeline, "not executed\r\n:100000\r\n")));
         Assert.Null(await RunAsync(":1", "UNLOCK", 0, "me"));
+        Assert.Null(await RunAsync(":", "LOCK", 0, "next", "600000"));
         Assert.Null(await RunAsync(":1", "DEL", 3));
         Assert.Null(await RunAsync(_redis.Write(3, 100_000)));
         Assert.DoesNotContain("OutOfMemory", small.Log, StringComparison.Ordinal);

@@ -3,6 +3,7 @@ using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Protocol;
 using Synod.Registers;
 using Synod.Registers.Copies;
+using Synod.Registers.Values;
 
 namespace Synod.Api.Redis.Changes;
 
@@ -27,7 +28,10 @@ public sealed class RedisChanges : IChangeFunction, IRegisterClasses
     {
         if (!Arguments.AreValid(change))
         {
-            return new ChangeResult { Outcome = Malformed };
+            // An application in the same cluster forwards its changes too.
+            return ValueChanges.Understands(change)
+                ? ValueChanges.Instance.Apply(current, change)
+                : new ChangeResult { Outcome = Malformed };
         }
         var arguments = new Arguments(change);
         var register = new RegisterEdit(current, arguments.Now) { Halvings = arguments.Halvings };
@@ -41,7 +45,7 @@ public sealed class RedisChanges : IChangeFunction, IRegisterClasses
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> MoveVersions(ReadOnlyMemory<byte> payload, ulong version, ulong moved) =>
-        Locks.LockCommands.MoveToken(payload, version, moved);
+        LockRules.MoveToken(payload, version, moved);
 
     byte IRegisterClasses.GroupOf(ReadOnlySpan<byte> key) => Keys.Databases.NumberOf(key);
 
@@ -108,7 +112,8 @@ public sealed class RedisChanges : IChangeFunction, IRegisterClasses
     public uint LinkLevelOf(ReadOnlySpan<byte> change) => 0;
 
     /// <inheritdoc/>
-    public bool TakesSpace(ReadOnlySpan<byte> change) => Find(change) is not { TakesNoSpace: true };
+    public bool TakesSpace(ReadOnlySpan<byte> change) =>
+        Find(change) is not { TakesNoSpace: true } && ValueChanges.Instance.TakesSpace(change);
 
     /// <summary>Executes one command on a register, or on the registers of its keys.</summary>
     /// <exception cref="LimitException">The edits must be discarded.</exception>

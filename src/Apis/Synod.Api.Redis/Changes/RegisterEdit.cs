@@ -6,6 +6,7 @@ using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Scripts;
 using Synod.Registers;
 using Synod.Registers.Requests;
+using Synod.Registers.Values;
 
 namespace Synod.Api.Redis.Changes;
 
@@ -13,12 +14,12 @@ namespace Synod.Api.Redis.Changes;
 internal enum ValueKind : byte
 {
     None = 0,
-    String = 1,
+    String = ValueChanges.Kind,
     Hash = 2,
     List = 3,
     Set = 4,
     SortedSet = 5,
-    Lock = 6,
+    Lock = LockRules.Kind,
 }
 
 /// <summary>
@@ -291,6 +292,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         Expiry = _payload is null ? ExpiryChange.Clear : _expiry,
         TimeToLive = _expiry == ExpiryChange.Set && _payload is not null ? TimeToLive!.Value : default,
         Outcome = outcome,
+        IsLock = Kind == ValueKind.Lock,
     };
 
     private void Hold(int bytes)

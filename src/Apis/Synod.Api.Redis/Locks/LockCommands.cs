@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Strings;
+using Synod.Registers.Values;
 
 namespace Synod.Api.Redis.Locks;
 
@@ -12,9 +12,6 @@ namespace Synod.Api.Redis.Locks;
 /// </summary>
 internal static class LockCommands
 {
-    /// <summary>The length of the token. The content of a lock is its token, followed by its owner.</summary>
-    private const int TokenBytes = sizeof(ulong);
-
     public static CommandSpec[] All =>
     [
         new("lock", 4, false, Lock) { UsesVersion = true },
@@ -33,17 +30,12 @@ internal static class LockCommands
         {
             return;
         }
-        if (register.Exists && !IsHeldBy(register, arguments[2]))
+        if (LockRules.Take(register.Value, arguments[2], register.NextVersion) is not { } content)
         {
             reply.Null();
             return;
         }
-        if (!register.Exists)
-        {
-            register.Allocate(ValueKind.Lock, TokenBytes + arguments[2].Length, out var content);
-            BinaryPrimitives.WriteUInt64LittleEndian(content, register.NextVersion);
-            arguments[2].CopyTo(content[TokenBytes..]);
-        }
+        register.Write(ValueKind.Lock, content);
         register.Expire(milliseconds);
         reply.Integer(TokenOf(register));
     }
@@ -55,7 +47,7 @@ internal static class LockCommands
         {
             return;
         }
-        if (!IsHeldBy(register, arguments[2]))
+        if (!LockRules.IsHeldBy(register.Value, arguments[2]))
         {
             reply.Null();
             return;
@@ -71,7 +63,7 @@ internal static class LockCommands
         {
             return;
         }
-        var isHeld = IsHeldBy(register, arguments[2]);
+        var isHeld = LockRules.IsHeldBy(register.Value, arguments[2]);
         if (isHeld)
         {
             register.Delete();
@@ -93,7 +85,7 @@ internal static class LockCommands
         }
         reply.Map(3);
         reply.Bulk("owner");
-        reply.Bulk(register.Value[TokenBytes..]);
+        reply.Bulk(LockRules.OwnerOf(register.Value));
         reply.Bulk("token");
         reply.Integer(TokenOf(register));
         reply.Bulk("pttl");
@@ -111,26 +103,5 @@ internal static class LockCommands
         return register.Allows(ValueKind.Lock, reply);
     }
 
-    private static bool IsHeldBy(RegisterEdit register, ReadOnlySpan<byte> owner) =>
-        register.Exists && owner.SequenceEqual(register.Value[TokenBytes..]);
-
-    /// <summary>Raises the token in the payload of a lock. Any other payload stays as it is.</summary>
-    /// <remarks>
-    /// <c>synod recover</c> also gets the registers of programs with a change function of their own. So the first byte
-    /// is not enough: the token must be a version that this register can have had.
-    /// </remarks>
-    public static ReadOnlyMemory<byte> MoveToken(ReadOnlyMemory<byte> payload, ulong version, ulong moved)
-    {
-        if (payload.Span is not [(byte)ValueKind.Lock, .. var content]
-            || !BinaryPrimitives.TryReadUInt64LittleEndian(content, out var token) || token == 0 || token > version)
-        {
-            return payload;
-        }
-        var raised = payload.ToArray();
-        BinaryPrimitives.WriteUInt64LittleEndian(raised.AsSpan(1), moved);
-        return raised;
-    }
-
-    private static long TokenOf(RegisterEdit register) =>
-        (long)BinaryPrimitives.ReadUInt64LittleEndian(register.Value);
+    private static long TokenOf(RegisterEdit register) => (long)LockRules.TokenOf(register.Value);
 }

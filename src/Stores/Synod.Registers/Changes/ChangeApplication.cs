@@ -7,6 +7,7 @@ using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Requests;
 using Synod.Registers.Transactions;
+using Synod.Registers.Values;
 
 namespace Synod.Registers.Changes;
 
@@ -26,6 +27,7 @@ internal sealed class ChangeApplication(
 
     private readonly RegisterContent _content = new() { OutcomeBytesMax = options.OutcomeBytesMax };
     private readonly PayloadBuffers _buffers = new();
+    private readonly ContenderQueues _contenders = new();
 
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
     /// <param name="now">The current time.</param>
@@ -126,6 +128,10 @@ internal sealed class ChangeApplication(
         }
         return false;
     }
+
+    /// <summary>Whether a peer has answered a forwarded change without knowing its format.</summary>
+    public bool IsMisunderstood(ChangeStatus status, ReadOnlySpan<byte> outcome) =>
+        function is ValueChanges && status == ChangeStatus.Done && ValueAnswer.IsRedisError(outcome);
 
     /// <summary>Whether this node may propose the removal of a register with this value.</summary>
     public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, in Value value) =>
@@ -260,6 +266,12 @@ internal sealed class ChangeApplication(
         {
             return false;
         }
+        if (function is ValueChanges && change.Request is null && ChangeOf(change) is { } forwarded
+            && !ValueChanges.Understands(forwarded.Span))
+        {
+            change.Status = ChangeStatus.Declined; // An application lacks the code for the commands of Redis.
+            return false;
+        }
         if (change.IsStep)
         {
             return ApplyStep(now, key, round, ref change);
@@ -275,12 +287,36 @@ internal sealed class ChangeApplication(
             return KeepIfForwarded(change);
         }
         (change.Status, change.Outcome) = (ChangeStatus.Done, result.Outcome);
+        if (TryDefer(now, key, result, ref change))
+        {
+            return true;
+        }
         if (!result.Writes)
         {
             return KeepIfForwarded(change);
         }
         Write(now, key, result, version);
         _content.Keep(new KeptChange(change.Id, KeptStatus.Done, result.Outcome), change.ForgetBelow);
+        return true;
+    }
+
+    /// <summary>Refuses the change of a contender that cannot write, or whose turn has not come.</summary>
+    private bool TryDefer(Instant now, KeyProposer key, in ChangeResult result, ref PendingChange change)
+    {
+        if (result.Contender.Id == 0)
+        {
+            return false;
+        }
+        if (_contenders.TryPass(now, key.Hash, result.Contender, result.Writes))
+        {
+            return false;
+        }
+        if (result.Writes)
+        {
+            change.Outcome = new ValueAnswer(ValueStatus.OutOfTurn).Encode();
+        }
+        // Only a node with a kept change forwards its next one, and so reaches the queue of the preferred node.
+        _content.Keep(new KeptChange(change.Id, KeptStatus.NotDone, default), change.ForgetBelow);
         return true;
     }
 

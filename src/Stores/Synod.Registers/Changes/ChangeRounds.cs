@@ -14,6 +14,7 @@ namespace Synod.Registers.Changes;
 internal sealed class ChangeRounds
 {
     private readonly RegisterContext _context;
+    private readonly ChangeApplication _application;
     private readonly RoundTable _table;
     private readonly ChangeForwarding _forwarding;
     private readonly RoundKinds _kinds;
@@ -26,6 +27,7 @@ internal sealed class ChangeRounds
     {
         var endings = new ChangeEndings(context, application);
         _context = context;
+        _application = application;
         _table = new RoundTable(context);
         _forwarding = new ChangeForwarding(context, application, endings);
         _kinds = new RoundKinds(context, application);
@@ -106,6 +108,10 @@ internal sealed class ChangeRounds
     public void TakeOutcome(
         NodeId from, ulong ticket, ulong sequence, ChangeStatus status, ReadOnlyMemory<byte> outcome)
     {
+        if (_application.IsMisunderstood(status, outcome.Span))
+        {
+            status = ChangeStatus.Declined;
+        }
         if (_table.Find(ticket) is { Stage: Stage.Forwarding } key && key.ForwardedTo == from
             && _forwarding.TakeOutcome(key, sequence, status, outcome))
         {

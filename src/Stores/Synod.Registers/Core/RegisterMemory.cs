@@ -26,6 +26,7 @@ internal sealed class RegisterMemory(RegisterContext context)
     private readonly long[] _limits = new long[context.Configuration.Voters.Count];
     private long _ownBytesMax = long.MaxValue;
     private long _reservedBytes;
+    private long _lowestFullBytes = long.MaxValue;
     private MemberSet _listeners;
 
     /// <summary>
@@ -49,6 +50,9 @@ internal sealed class RegisterMemory(RegisterContext context)
 
     private long IntentReserveBytes => Math.Max(BytesMax / IntentReserveDivisor, IntentReserveBytesMin);
 
+    /// <summary>Intents and the last long value can have used one half.</summary>
+    private long LockReserveBytes => 2 * IntentReserveBytes;
+
     /// <summary>Whether intents of this size fit into the free memory and the reserve.</summary>
     public bool HasRoomForIntents(long bytes) =>
         bytes - IntentReserveBytes <= Math.Max(0, BytesMax - context.Acceptor.Bytes);
@@ -59,6 +63,13 @@ internal sealed class RegisterMemory(RegisterContext context)
         if (!result.Writes || result.Payload is not { } after || context.Acceptor.Bytes + _reservedBytes < BytesMax)
         {
             return false;
+        }
+        // The reserve begins at the lowest size of the full store, because that can be far above a lowered limit.
+        var bytes = context.Acceptor.Bytes + _reservedBytes;
+        _lowestFullBytes = Math.Clamp(_lowestFullBytes, BytesMax, bytes);
+        if (result.IsLock && bytes - _lowestFullBytes < LockReserveBytes)
+        {
+            return false; // A program can need a lock before it deletes anything.
         }
         // An outcome may return what the change removes. With its framing, that can be longer than the removed bytes.
         var freed = (before?.Length ?? -1) - after.Length;

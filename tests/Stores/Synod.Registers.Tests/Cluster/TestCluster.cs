@@ -23,6 +23,7 @@ internal sealed class TestCluster
     private readonly SimulatedMedium[] _media;
     private readonly RegisterNode?[] _nodes;
     private readonly RegisterOptions _options;
+    private readonly IChangeFunction? _function;
     private readonly Dictionary<int, TimeSpan> _clockLags = [];
     private readonly HashSet<int> _noticedStops = [];
     private ulong _lives;
@@ -30,8 +31,9 @@ internal sealed class TestCluster
 
     public TestCluster(
         int count = 3, RegisterOptions? options = null, int spares = 0, QuorumSystem? quorums = null,
-        Action<RegisterFiles>? restore = null)
+        Action<RegisterFiles>? restore = null, IChangeFunction? function = null)
     {
+        _function = function;
         _options = options ?? new RegisterOptions();
         var majority = Configuration.OfMajority(count);
         Configuration = quorums is null ? majority : new Configuration(majority.Number, [.. majority.Voters], quorums);
@@ -76,7 +78,7 @@ internal sealed class TestCluster
     {
         var self = new NodeId((uint)number);
         var disk = _media[number - 1].Open();
-        var node = new RegisterNode(_options, new TextFunction(), new RegisterEnvironment(
+        var node = new RegisterNode(_options, _function ?? new TextFunction(), new RegisterEnvironment(
             self, Journal, Network.Connect(self), ++_lives, static () => { }, static () => { })
         {
             AllowsTransactions = () => AllowsTransactions,

@@ -1,0 +1,65 @@
+using System.Buffers.Binary;
+using Synod.Registers.Requests;
+
+namespace Synod.Registers.Values;
+
+/// <summary>The numbers are on the wire and in stored outcomes, and are never reused.</summary>
+internal enum ValueStatus : byte
+{
+    Done = 1,
+
+    /// <summary>Not done: the register has another version, or the caller does not get or hold the lock.</summary>
+    Conflict = 2,
+
+    /// <summary>Not done: another caller has waited longer.</summary>
+    OutOfTurn = 3,
+
+    /// <summary>Not done: the register has another kind of content, such as a lock instead of a value.</summary>
+    OtherKind = 4,
+
+    /// <summary>See <see cref="ValueAnswer.Failure"/>.</summary>
+    Failed = 5,
+}
+
+/// <summary>The end of a read or of a <see cref="ValueChange"/>.</summary>
+/// <param name="Status">What has happened.</param>
+/// <param name="Version">The version of the value, or the token of the lock; 0 for an empty register.</param>
+/// <param name="Value">The present value, after a read or a conflict.</param>
+internal readonly record struct ValueAnswer(ValueStatus Status, ulong Version = 0, ReadOnlyMemory<byte> Value = default)
+{
+    private const int HeadBytes = 1 + sizeof(ulong);
+
+    public RegisterFailure? Failure => Status == ValueStatus.Failed ? (RegisterFailure)(byte)Version : null;
+
+    public static ValueAnswer Of(RegisterFailure failure) => new(ValueStatus.Failed, (ulong)failure);
+
+    public static ValueAnswer Of(in RegisterView state) => state.Payload.GetValueOrDefault().Span switch
+    {
+        [] => new(ValueStatus.Done),
+        [ValueChanges.Kind, ..] => new(ValueStatus.Done, state.Version, state.Payload!.Value[1..]),
+        [LockRules.Kind, .. var content] => new(ValueStatus.OtherKind, LockRules.TokenOf(content)),
+        _ => new(ValueStatus.OtherKind),
+    };
+
+    /// <summary>Whether it is the error with which a server of 0.4.0 refuses every such change.</summary>
+    public static bool IsRedisError(ReadOnlySpan<byte> outcome) => outcome is [(byte)'-', ..];
+
+    public static ValueAnswer Read(ReadOnlyMemory<byte> outcome)
+    {
+        var bytes = outcome.Span;
+        if (bytes.Length < HeadBytes || (ValueStatus)bytes[0] is < ValueStatus.Done or > ValueStatus.Failed)
+        {
+            return Of(IsRedisError(bytes) ? RegisterFailure.NotServing : RegisterFailure.Unknown);
+        }
+        return new((ValueStatus)bytes[0], BinaryPrimitives.ReadUInt64LittleEndian(bytes[1..]), outcome[HeadBytes..]);
+    }
+
+    public byte[] Encode()
+    {
+        var bytes = new byte[HeadBytes + Value.Length];
+        bytes[0] = (byte)Status;
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(1), Version);
+        Value.Span.CopyTo(bytes.AsSpan(HeadBytes));
+        return bytes;
+    }
+}
