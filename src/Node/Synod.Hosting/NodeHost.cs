@@ -11,6 +11,7 @@ using Synod.Node;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Groups;
+using Synod.Node.Stores.Registers;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Storage.Identity;
@@ -68,7 +69,9 @@ public sealed class NodeHost : IAsyncDisposable
     public StateMachineNode Group(string name) => _hosted.Groups[name];
 
     /// <summary>The leaderless key-value store of the node; null if it has none.</summary>
-    public IRegisterNode? Registers => HostedApis.RegistersOf(_life)?.Node;
+    public IRegisterNode? Registers => RegisterStore?.Node;
+
+    internal RegisterHost? RegisterStore => HostedApis.RegistersOf(_life);
 
     /// <summary>The node's view of its cluster.</summary>
     public StateMachineNode Store => _life.Keys.Node;

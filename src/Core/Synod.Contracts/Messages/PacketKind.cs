@@ -39,4 +39,7 @@ public enum PacketKind : byte
 
     /// <summary>Whether the sender's state machine is full.</summary>
     FullState = 12,
+
+    /// <summary>A request to the registers that a member without a vote sends to a voter, or its answer.</summary>
+    RegisterCall = 13,
 }

@@ -80,6 +80,24 @@ public sealed class StoreCatalogue
                 && !known.Any(report => report.Find(store)?.WrittenUnder >= number));
     }
 
+    /// <summary>
+    /// Whether a store without a log has begun, or would have its quorums. No connected voter may lack its code.
+    /// </summary>
+    internal bool CanBegin(StoreName store, MemberList list)
+    {
+        var voters = _reports.Where(report => list.Voters.IsVoter(report.Member)).ToList();
+        return Stores.Contains(store) || (voters.TrueForAll(report => report.Find(store) is not null)
+            && (voters.Count == list.Voters.Voters.Count
+                || (AreMajorityOf(list.Voters) && AreMajorityOf(list.PreviousVoters ?? list.Voters))));
+
+        bool AreMajorityOf(Configuration all) =>
+            voters.Count(report => all.IsVoter(report.Member)) > all.Voters.Count / 2;
+    }
+
+    /// <summary>Whether a majority of the voters reports that a store can have data.</summary>
+    internal bool HasBegun(StoreName store, MemberList list) => ReportsOf(list.Voters)
+        .Count(report => report.Find(store) is { AwaitsFounding: false }) > list.Voters.Voters.Count / 2;
+
     /// <summary>Whether a connected member has a store that its program has not removed.</summary>
     internal bool IsInUse(StoreName store) =>
         _reports.Any(report => report.Find(store) is { IsRemoved: false });

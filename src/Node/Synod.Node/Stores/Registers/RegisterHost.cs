@@ -10,6 +10,7 @@ using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
+using Synod.Node.Stores.Registers.Calls;
 using Synod.Node.Stores.Registers.Relay;
 using Synod.Node.Strength;
 using Synod.Paxos;
@@ -36,6 +37,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     private readonly NextTurn _nextTurn = new();
     private RegisterTurns _turns = null!;
     private RelayHost? _relay;
+    private CallLinks? _calls;
 
     private RegisterHost(RegisterPlace place, StoreContext context)
     {
@@ -58,7 +60,14 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     }
 
     /// <inheritdoc/>
-    public StoreStatus Status => Copy.Check(_turns.IsFaulted, Node.Counters.CatchUps, Node.Counters.CaughtUp);
+    public StoreStatus Status
+    {
+        get
+        {
+            var status = Copy.Check(_turns.IsFaulted, Node.Counters.CatchUps, Node.Counters.CaughtUp);
+            return _turns.Founding?.AddTo(status) ?? status;
+        }
+    }
 
     /// <inheritdoc/>
     public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted)
@@ -81,6 +90,9 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
 
     /// <summary>Messages between the members; null for registers within another store.</summary>
     public IMemberRelay? Relay => _relay?.Relay;
+
+    /// <summary>Serves an application while this node has no vote; null for registers within another store.</summary>
+    public VoterCalls? OtherVoters => _calls?.Voters;
 
     /// <summary>Whether the registers are a store of their own.</summary>
     private bool HasClients => _place == RegisterKind.Place;
@@ -163,8 +175,13 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         });
         var links = _links.Open(number, identity, _core.Wake);
         _relay = HasClients ? new RelayHost(context, links, () => Node.IsServing) : null;
+        var seed = _machine.NextRandom();
+        if (_relay is { } relay)
+        {
+            _calls = new CallLinks(relay.Links, () => relay.Relay.TakesClients ? Node : null, _machine.Time, seed);
+        }
         Node = new RegisterNode(limits, options.Function, _machine.Tune(new RegisterEnvironment(
-            directory.Record.Node, journal, _relay?.Links ?? links, _machine.NextRandom(), _core.Wake, _journal.Wake)
+            directory.Record.Node, journal, _calls ?? links, seed, _core.Wake, _journal.Wake)
         {
             WakeRequests = _machine.Coalesce(_core.Wake, onlyFromPool: true),
             Gate = gate,
@@ -176,15 +193,20 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             RequestPatchFormat = context.Board.RequestFormat7,
             RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
-        _turns = new RegisterTurns(Node, _place, Copy, shares, gate, context.Board, _links, _logger);
+        _turns = new RegisterTurns(Node, _place, Copy, shares, gate, context.Board, _links, _logger)
+        {
+            Founding = options.AwaitsVoters && !hasBegun ? new RegisterFounding(context.Board, MarkDirectory) : null,
+        };
         var disk = _files.OpenDisk();
         var opening = Node.OpenJournal(disk, _files.OpenDisk());
         await LogFiles.CompleteAsync(_machine, opening, cancellationToken);
         Node.Start(opening, disk);
-        if (!directory.Files.OpenDisk().List().Contains(_place.Marker))
+        if (_turns.Founding is null && !directory.Files.OpenDisk().List().Contains(_place.Marker))
         {
-            new OfflineFiles(_machine).Write(directory.Files, _place.Marker, []);
+            MarkDirectory();
         }
+
+        void MarkDirectory() => new OfflineFiles(_machine).Write(directory.Files, _place.Marker, []);
     }
 
     private Instant Turn(Instant now)

@@ -13,4 +13,7 @@ public sealed record RegisterHostOptions
 
     /// <summary>Limits and times.</summary>
     public RegisterOptions Limits { get; init; } = new();
+
+    /// <summary>Whether other members can lack the code, so that a new store must wait for the voters.</summary>
+    internal bool AwaitsVoters { get; init; }
 }

@@ -20,6 +20,9 @@ internal sealed class RegisterTurns(
     private volatile bool _hasFailed;
     private volatile string? _diskTrouble;
 
+    /// <summary>Null for registers that vote without waiting for other members.</summary>
+    public RegisterFounding? Founding { get; init; }
+
     /// <summary>Whether the registers have stopped because of a fault. Any thread may read it.</summary>
     public bool IsFaulted => _hasFailed || node.Fault is not null;
 
@@ -43,9 +46,19 @@ internal sealed class RegisterTurns(
         }
     }
 
+    private Instant FollowVoters(Instant now)
+    {
+        Founding?.Poll();
+        if (Founding is { MayVote: false })
+        {
+            return now + RegisterFounding.PollEvery;
+        }
+        return copy.Follow(now);
+    }
+
     private Instant TurnWithLog(Instant now)
     {
-        var followAt = copy.Follow(now);
+        var followAt = FollowVoters(now);
         shares.Apply(node, log);
         gate?.Poll();
         var next = node.Turn(now);

@@ -1,0 +1,73 @@
+using System.Text;
+using Synod.Registers.Requests;
+using Synod.Registers.Values;
+
+namespace Synod.Node.Stores.Registers.Calls;
+
+/// <summary>
+/// Queues the updates of one process by their keys, so that they share an <see cref="UpdateBatch"/> instead of
+/// competing. Any thread may call it.
+/// </summary>
+internal sealed class RegisterUpdates(ValueCalls calls)
+{
+    private const int WaitingPerKeyMax = 65_536;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Queue<PendingUpdate>> _waiting = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the new value without a version, or throws the exception of the function.</summary>
+    public async Task<ValueAnswer> UpdateAsync(
+        string key, UpdateFunction function, TimeSpan? timeToLive, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var update = new PendingUpdate(function, timeToLive, calls.Host.Time.GetTimestamp());
+        bool isFirst;
+        lock (_gate)
+        {
+            isFirst = !_waiting.ContainsKey(key);
+            if (isFirst)
+            {
+                _waiting.Add(key, []);
+            }
+            if (_waiting[key].Count == WaitingPerKeyMax)
+            {
+                return ValueAnswer.Of(RegisterFailure.TooManyRequests);
+            }
+            _waiting[key].Enqueue(update);
+        }
+        if (isFirst)
+        {
+            _ = ServeAsync(key);
+        }
+        using (cancellation.Register(() => update.End.TrySetCanceled(cancellation)))
+        {
+            return await update.End.Task;
+        }
+    }
+
+    private async Task ServeAsync(string key)
+    {
+        var batch = new UpdateBatch(calls, Encoding.UTF8.GetBytes(key), isShared: true);
+        while (TryFill(key, batch))
+        {
+            await batch.StepAsync();
+        }
+    }
+
+    private bool TryFill(string key, UpdateBatch batch)
+    {
+        lock (_gate)
+        {
+            var queue = _waiting[key];
+            while (batch.HasRoom && queue.Count > 0)
+            {
+                batch.Add(queue.Dequeue());
+            }
+            if (batch.IsEmpty)
+            {
+                _waiting.Remove(key);
+            }
+            return !batch.IsEmpty;
+        }
+    }
+}
