@@ -1,5 +1,7 @@
+using Synod.Contracts;
 using Synod.Registers;
 using Synod.Registers.Storage;
+using Synod.Simulation.Registers.Nodes;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Journals;
 
@@ -83,6 +85,9 @@ internal sealed record RegisterWorldOptions
 
     /// <summary>The change function, if it is not that of the usual clients.</summary>
     public IChangeFunction? Function { get; init; }
+
+    /// <summary>If set, it gives each process its change function, and wraps its links.</summary>
+    public Func<RegisterProcess, IPeers, (IChangeFunction Function, IPeers Links)>? Host { get; init; }
 
     public RegisterFaultMix Faults { get; init; } = new();
 

@@ -1,4 +1,5 @@
 using Synod.Simulation.Clients;
+using Synod.Simulator.Applications;
 using Synod.Simulator.Locks;
 using Synod.Simulator.Redis;
 using Synod.Simulator.Removals;
@@ -28,6 +29,9 @@ internal static class ApiWorlds
     {
         Batch = new(1, 30),
     };
+
+    public static WorldKind Applications { get; } =
+        new("applications", "Values, updates and locks of IRegisters", RunApplications) { Batch = new(1, 30) };
 
     public static WorldKind Locks { get; } = new("locks", "Locks, elections and leases of etcd's API", RunLocks)
     {
@@ -108,6 +112,16 @@ internal static class ApiWorlds
         ]);
 
         Situation Count(string name, RedisSituation which) => new(name, world.Reached.Count(each => each == which));
+    }
+
+    private static SeedResult RunApplications(SeedRun run)
+    {
+        var world = new ApplicationWorld(run.Seed, run.Length);
+        run.Follow(world.Registers.Scheduler);
+        var violations = world.Run();
+        return SeedResult.Of(
+            world.Registers.Scheduler, violations,
+            [.. ApplicationWorld.Situations.Select(name => new Situation(name, world.Reached[name]))]);
     }
 
     private static SeedResult RunLocks(SeedRun run)

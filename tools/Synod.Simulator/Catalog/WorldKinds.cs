@@ -17,6 +17,7 @@ internal static class WorldKinds
         ApiWorlds.Removals,
         ApiWorlds.Tree,
         ApiWorlds.Redis,
+        ApiWorlds.Applications,
         ApiWorlds.Locks,
         ScheduleWorlds.Schedules,
         NodeWorlds.WholeNodes,

@@ -35,6 +35,10 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
         _peers = machine.World.Network.Attach(machine.Index, machine.Identity, Blobs is null ? _core.Wake : Blobs.Wake);
         var peers = Blobs?.Open(_peers, _core.Wake) ?? _peers;
         var function = options.Function ?? (Blobs is null ? new SimulatedFunction() : new CompareAndSet());
+        if (options.Host is { } host)
+        {
+            (function, peers) = host(this, peers);
+        }
         var journal = options.Journal with { Identity = machine.Identity, MustExist = machine.HasJournal };
         Node = new RegisterNode(options.Registers, function, new RegisterEnvironment(
             machine.Id, journal, peers, machine.DrawSeed(), _core.Wake, _journal.Wake)
