@@ -27,6 +27,7 @@
   - href: dotnet/discovery.md
   - href: dotnet/recipes-in-csharp.md
   - href: dotnet/scheduled-jobs.md
+  - href: dotnet/values-and-locks-without-a-leader.md
   - href: dotnet/typed-state.md
   - href: dotnet/tables.md
   - href: dotnet/new-versions-of-a-typed-state.md

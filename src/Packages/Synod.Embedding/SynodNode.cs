@@ -7,6 +7,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Logging;
+using Synod.Leaderless;
 using Synod.Paxos;
 using Synod.Typed;
 using Synod.WebConsole;
@@ -25,6 +26,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     private readonly AdaptedLoggers _loggers;
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<(string Name, Type Type), object> _replicated = [];
+    private readonly NodeRegisters? _registers;
     private volatile NodeHost? _host;
     private volatile DiscoveredNode? _discovered;
     private Task? _stopped;
@@ -38,6 +40,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         _options = options;
         _loggers = new AdaptedLoggers(loggers ?? NullLoggerFactory.Instance) { TextOf = ApplicationWording.Of };
         States = new TypedStates(this, _loggers.CreateLogger("Synod.State"));
+        _registers = options.CreateRegisters?.Invoke(this);
         Console = new ApplicationConsole(this);
         Client = new SynodClient(new SynodClientOptions
         {
@@ -68,6 +71,11 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
 
     /// <summary>Elects one of several processes.</summary>
     public IElections Elections => Client.Elections;
+
+    /// <summary>Values and locks without a leader.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="SynodNodeOptions.AddRegisters"/> is missing.</exception>
+    public IRegisters Registers => _registers
+        ?? throw new InvalidOperationException("The node has no registers; call AddRegisters() on its options.");
 
     /// <summary>Lists, adds and removes members.</summary>
     public SynodMembers Members { get; }
@@ -175,8 +183,8 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         Task.Run(() => BackupFile.Verify(backup, cancellationToken: cancellationToken), cancellationToken);
 
     /// <summary>
-    /// Writes the keys and all state machines into one backup while the cluster serves. It has every write that was
-    /// acknowledged before this call.
+    /// Writes the keys, the registers and all state machines into one backup while the cluster serves. It has every
+    /// write that was acknowledged before this call.
     /// </summary>
     /// <param name="destination">Receives the backup. It stays open.</param>
     /// <param name="cancellationToken">Ends the backup.</param>
@@ -236,7 +244,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         NodeHost host;
         try
         {
-            var settings = HostSettings.Of(_options);
+            var settings = HostSettings.Of(_options) with { Registers = _registers?.Store };
             DeploymentRules.Require(_options, Environment.CurrentDirectory, _loggers.CreateLogger<SynodNode>());
             settings = RestoreAtStart.Run(_options, settings, _loggers.CreateLogger<SynodNode>(), cancellationToken);
             settings = Console.AddTo(States.AddTo(settings));
@@ -261,6 +269,9 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             _loggers.CreateLogger<SynodNode>().IsAlone();
         }
     }
+
+    /// <summary>Releases the locks in the registers. Call it while the node still reaches a majority.</summary>
+    internal Task CloseRegistersAsync() => _registers?.CloseAsync() ?? Task.CompletedTask;
 
     /// <summary>Why a state machine cannot serve requests; null if it can.</summary>
     internal string? ProblemOf(string machine) => _host?.Group(machine) switch
@@ -324,6 +335,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
 
     private async Task CloseAsync()
     {
+        await CloseRegistersAsync().ConfigureAwait(false);
         await Client.DisposeAsync().ConfigureAwait(false);
         if (_discovered is { } discovered)
         {

@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Leaderless;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
 
@@ -191,6 +192,9 @@ public sealed class SynodNodeOptions
     /// <summary>The application's own source of addresses, or null.</summary>
     internal Func<CancellationToken, Task<IEnumerable<EndPoint>>>? Source { get; set; }
 
+    /// <summary>Null without registers, so that trimming removes the code of their calls.</summary>
+    internal Func<SynodNode, NodeRegisters>? CreateRegisters { get; private set; }
+
     internal bool Discovers => Source is not null || !string.IsNullOrWhiteSpace(Discover);
 
     /// <summary>Like <see cref="Discover"/>, with a source of your own, such as the API of a platform.</summary>
@@ -202,6 +206,16 @@ public sealed class SynodNodeOptions
     {
         ArgumentNullException.ThrowIfNull(find);
         Source = find;
+        return this;
+    }
+
+    /// <summary>
+    /// Adds <see cref="SynodNode.Registers"/>: values and locks without a leader. In a running cluster, they begin when
+    /// all voters have this call. Keep it from then on.
+    /// </summary>
+    public SynodNodeOptions AddRegisters()
+    {
+        CreateRegisters = static node => new NodeRegisters(node);
         return this;
     }
 

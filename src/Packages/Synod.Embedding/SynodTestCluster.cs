@@ -112,6 +112,7 @@ public sealed class SynodTestCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // While the cluster still has a quorum, so that every client can give up its locks.
+        await Task.WhenAll(_nodes.Select(static node => node.CloseRegistersAsync())).ConfigureAwait(false);
         await Client.DisposeAsync().ConfigureAwait(false);
         await Task.WhenAll(_nodes.Select(static node => node.Client.DisposeAsync().AsTask())).ConfigureAwait(false);
         await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask())).ConfigureAwait(false);

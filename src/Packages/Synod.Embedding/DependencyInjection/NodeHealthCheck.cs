@@ -32,6 +32,10 @@ internal sealed class NodeHealthCheck(SynodNode node) : IHealthCheck
 
     private async Task<HealthCheckResult> CheckNodeAsync(HealthStatus failure)
     {
+        if (node is { Problem: null, StateMachineProblem: null, Host: { } serving } && AwaitsRegisters(serving))
+        {
+            return HealthCheckResult.Degraded("the registers begin when all voters run with AddRegisters()");
+        }
         if (node is { Problem: null, Options.Discovers: true, Host: { } running } && AwaitsDeployment(running))
         {
             return HealthCheckResult.Degraded("a new state machine begins when all voters have it");
@@ -56,6 +60,11 @@ internal sealed class NodeHealthCheck(SynodNode node) : IHealthCheck
                 ? HealthCheckResult.Degraded("the cluster stops if one more voter fails")
                 : HealthCheckResult.Healthy();
     }
+
+    private static bool AwaitsRegisters(NodeHost host) =>
+        host.RegisterStore?.Status is { AwaitsFounding: true, Condition: not StoreCondition.Stopped }
+        && !host.Store.Membership.Catalogue.Stores.Contains(StoreName.Registers)
+        && (host.OwnState.Phase == NodePhase.Ready || AwaitsDeployment(host));
 
     /// <summary>The deployment must go on, because the old voters lack the code.</summary>
     private static bool AwaitsDeployment(NodeHost host) =>

@@ -13,6 +13,7 @@ internal sealed class NodeService(SynodNode node) : IHostedLifecycleService
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
+        await node.CloseRegistersAsync().ConfigureAwait(false);
         await (node.Host?.TransferVotesAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
         await node.DisposeAsync().ConfigureAwait(false);
     }

@@ -1,15 +1,27 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Synod.Contracts;
 
 namespace Synod.DependencyInjection;
 
-/// <summary>Adds state machines to the node of an application.</summary>
+/// <summary>Adds state machines and registers to the node of an application.</summary>
 public sealed class SynodNodeBuilder
 {
     internal SynodNodeBuilder(IServiceCollection services) => Services = services;
 
     /// <summary>The services of the application.</summary>
     public IServiceCollection Services { get; }
+
+    /// <summary>
+    /// Adds the service <see cref="IRegisters"/>: values and locks without a leader. In a running cluster, they begin
+    /// when all voters have this call. Keep it from then on.
+    /// </summary>
+    public SynodNodeBuilder AddRegisters()
+    {
+        Services.Configure<SynodNodeOptions>(static options => options.AddRegisters());
+        Services.TryAddSingleton(static provider => provider.GetRequiredService<SynodNode>().Registers);
+        return this;
+    }
 
     /// <summary>
     /// Adds a state machine that all members replicate, and a <see cref="Replicated{T}"/> that services can ask for.
