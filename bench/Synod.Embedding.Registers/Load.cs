@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using StackExchange.Redis;
+using Synod.Client;
+
+namespace Synod.Embedding.Registers;
+
+/// <summary>The result of a closed loop. Its pause is the longest time of a caller between two successes.</summary>
+internal sealed record Load(long Done, long Failed = 0, double PauseMs = 0)
+{
+    private const int Keys = 100_000;
+
+    public static byte[] Value { get; } = new byte[64];
+
+    public static string NextKey() => $"key{Random.Shared.Next(Keys)}";
+
+    public static async Task<Load> RunAsync(double seconds, int inFlight, Func<Task> change)
+    {
+        var all = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(_ => RepeatAsync(seconds, change)));
+        return new(all.Sum(each => each.Done), all.Sum(each => each.Failed), all.Max(each => each.PauseMs));
+    }
+
+    private static async Task<Load> RepeatAsync(double seconds, Func<Task> change)
+    {
+        var time = Stopwatch.StartNew();
+        long done = 0, failed = 0;
+        double lastMs = 0, pauseMs = 0;
+        while (time.Elapsed.TotalSeconds < seconds)
+        {
+            var sinceMs = lastMs;
+            try
+            {
+                await change();
+                done++;
+                lastMs = time.Elapsed.TotalMilliseconds;
+            }
+            catch (Exception e) when (e is SynodException or RedisException or TimeoutException)
+            {
+                failed++;
+            }
+            pauseMs = Math.Max(pauseMs, time.Elapsed.TotalMilliseconds - sinceMs);
+        }
+        return new(done, failed, pauseMs);
+    }
+}
