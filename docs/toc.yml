@@ -164,6 +164,7 @@
     - href: decisions/0114-the-template-starts-its-cluster-with-a-csharp-program.md
     - href: decisions/0115-an-uncertain-value-is-marked-and-only-its-reader-fails.md
     - href: decisions/0116-a-member-counts-only-with-a-proof.md
+    - href: decisions/0119-a-guard-process-ends-the-command-of-a-lock.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

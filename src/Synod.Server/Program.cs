@@ -2,9 +2,17 @@ using Microsoft.Extensions.Hosting.WindowsServices;
 using Synod.Hosting.Limits;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
+using Synod.Server.Locking;
 using Synod.Server.Running;
 
-OpenFilesLimit.Raise();
+if (OperatingSystem.IsLinux() && args is [LockGuard.Argument, var orders, var report])
+{
+    return LockGuard.Run(orders, report);
+}
+if (args is not [LockCommand.Name, ..]) // Its command would inherit the limit.
+{
+    OpenFilesLimit.Raise();
+}
 if (args is [ServeCommand.Name, ..])
 {
     HeapBallast.Take();

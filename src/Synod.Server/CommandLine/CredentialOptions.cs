@@ -26,12 +26,15 @@ internal sealed class CredentialOptions
     }
 
     /// <exception cref="UserErrorException">A file is unusable, or an option is incomplete.</exception>
-    public ClientCredentials Read(ParseResult parsed)
+    public ClientCredentials Read(ParseResult parsed) => Use(parsed, static options => new ClientCredentials(options));
+
+    /// <inheritdoc cref="Read"/>
+    public T Use<T>(ParseResult parsed, Func<SynodClientOptions, T> create)
     {
         var login = Text(_user)?.Split(':', 2);
         try
         {
-            return new ClientCredentials(new SynodClientOptions
+            return create(new SynodClientOptions
             {
                 AuthorityFile = PathOf(_authority),
                 CertificateFile = PathOf(_certificate),

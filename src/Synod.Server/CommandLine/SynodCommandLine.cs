@@ -70,9 +70,10 @@ internal static class SynodCommandLine
             {
                 EnableDefaultExceptionHandler = false,
                 // The library cancels a command at SIGTERM or Ctrl-C and ends the process after this time. Nodes handle
-                // signals themselves, and "synod learn" waits for a key and must end at once.
+                // signals themselves, as "synod lock" does. "synod learn" waits for a key and must end at once.
                 ProcessTerminationTimeout =
                     parsed.CommandResult.Command.Name is ServeCommand.Name or DevCommand.Name or LearnCommand.Name
+                        or LockCommand.Name
                         ? null
                         : ClientEndTimeout,
                 Output = output,
@@ -114,6 +115,7 @@ internal static class SynodCommandLine
         root.Add(KeysCommand.Build());
         root.Add(CertsCommand.Build());
         root.Add(AccessKeyCommand.Build());
+        root.Add(LockCommand.Build());
         root.Add(LearnCommand.Build());
         foreach (var client in new[]
         {

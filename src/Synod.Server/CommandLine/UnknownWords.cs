@@ -29,8 +29,10 @@ internal static class UnknownWords
     {
         var taken = parsed.CommandResult.Children.OfType<ArgumentResult>()
             .SelectMany(argument => argument.Tokens).Select(token => token.Value).ToHashSet(StringComparer.Ordinal);
+        // A known option can come again as text after the dashes.
+        var known = parsed.Tokens.Where(token => token.Type == TokenType.Option).Select(token => token.Value).ToList();
         return args.TakeWhile(arg => arg != EndOfOptions)
-            .FirstOrDefault(arg => LooksLikeOption(arg) && taken.Contains(arg));
+            .FirstOrDefault(arg => LooksLikeOption(arg) && taken.Contains(arg) && !known.Contains(arg.Split('=')[0]));
     }
 
     /// <summary>Two dashes and a name. A PEM block begins with five dashes and is a value.</summary>

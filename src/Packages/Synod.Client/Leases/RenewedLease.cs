@@ -29,6 +29,7 @@ internal sealed class RenewedLease : ILease
         _timeToLive = TimeSpan.FromSeconds(granted.TTL);
         _revoked = new Lazy<Task>(() => requests.TryRevokeAsync(Id, CancellationToken.None));
         Id = granted.ID;
+        LastRenewal = sent;
         CancelAtEnd(_lost);
         // The renewals outlive the caller, so they must not keep its trace and its other ambient state.
         using (ExecutionContext.SuppressFlow())
@@ -45,6 +46,9 @@ internal sealed class RenewedLease : ILease
 
     /// <summary>Like <see cref="Lost"/>, but without callbacks of the application, which may block.</summary>
     public CancellationToken Ended => _ended.Token;
+
+    /// <summary>When the last request was sent that the servers have confirmed.</summary>
+    public LeaseStart LastRenewal { get; private set; }
 
     public TimeSpan RenewalInterval => _timeToLive / RenewalsPerTimeToLive;
 
@@ -83,7 +87,9 @@ internal sealed class RenewedLease : ILease
                 if (answer.TTL <= 0)
                 {
                     MarkLost();
+                    return;
                 }
+                LastRenewal = sent;
                 pause = Extend(sent);
             }
             catch (Exception e) when (e is EtcdException || Ended.IsCancellationRequested)

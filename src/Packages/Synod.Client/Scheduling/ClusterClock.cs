@@ -14,6 +14,9 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
     /// <summary>A timer can fire a little early, and a wait below a millisecond would spin.</summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>Whether the clock of a single server counts alone, so that all clients read the same time.</summary>
+    public bool TrustsSingleServer { get; init; }
+
     public async Task<TimeBounds?> ReadAsync(CancellationToken cancellation)
     {
         var singles = new List<Answer>();
@@ -36,7 +39,7 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
     public Task WaitAsync(DateTimeOffset now, DateTimeOffset until, CancellationToken cancellation) =>
         Task.Delay(until - now > WaitMin ? until - now : WaitMin, cancellation);
 
-    private static TimeBounds? BoundsOf(List<Answer> answers)
+    private TimeBounds? BoundsOf(List<Answer> answers)
     {
         List<DateTimeOffset> clocks =
         [
@@ -44,7 +47,7 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
                from clock in answer.Clocks
                select clock + Stopwatch.GetElapsedTime(answer.Arrived),
         ];
-        return clocks.Count == 0 ? null : TimeBounds.Of(clocks, DateTimeOffset.UtcNow);
+        return clocks.Count == 0 ? null : TimeBounds.Of(clocks, TrustsSingleServer ? clocks[0] : DateTimeOffset.UtcNow);
     }
 
     private async Task<Answer?> AskAsync(Uri endpoint, CancellationToken cancellation)
