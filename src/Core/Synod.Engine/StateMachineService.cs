@@ -1,6 +1,6 @@
 using Synod.Contracts;
-using Synod.Engine.DiskSpace;
 using Synod.Engine.Apply;
+using Synod.Engine.DiskSpace;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 

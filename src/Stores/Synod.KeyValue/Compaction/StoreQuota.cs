@@ -86,7 +86,8 @@ internal sealed class StoreQuota(
         }
 
         Room = Judge(used, bytesMax, store);
-        Reserve.Turn(now, Room, size.TotalUsedBytes, hasPredecessor);
+        var keptBytes = Reserve.IsHalfUsed && !HasHistory(store) ? FreeableBytes(store) : 0;
+        Reserve.Turn(now, Room, size.TotalUsedBytes, hasPredecessor, keptBytes);
         _compactingSince = Room != CommandRoom.Soon ? Instant.Never : Instant.Min(_compactingSince, now);
         IsPinned = Room == CommandRoom.Soon && store.HasWaste && !store.CanReclaim
             && (now - _compactingSince >= PinnedMax || used - bytesMax >= bytesMax / ExcessDivisor);
@@ -114,18 +115,17 @@ internal sealed class StoreQuota(
             return CommandRoom.Soon;
         }
         // Each use of a lock leaves history. Under a large quota, it would fill the reserve before it is compacted.
-        if (Reserve.IsHalfUsed && HasHistory(store)
-            && FreeableBytes(store) >= StoreReserve.BytesMax / WorthwhileDivisor)
+        var scale = Reserve.IsHalfUsed ? Math.Min(bytesMax, StoreReserve.BytesMax) : bytesMax;
+        var freeable = FreeableBytes(store);
+        if (HasHistory(store))
         {
-            return CommandRoom.Soon;
-        }
-        if (FreeableBytes(store) < bytesMax / WorthwhileDivisor)
-        {
-            return CommandRoom.None;
+            return freeable >= scale / WorthwhileDivisor ? CommandRoom.Soon : CommandRoom.None;
         }
         // A compaction keeps the versions that its own revision superseded. If the history has no other versions, a
         // compaction frees nothing until the next writes create new revisions. So these writes are allowed.
-        return HasHistory(store) ? CommandRoom.Soon : CommandRoom.Enough;
+        // Bytes that only return to the reserve make no room for data; otherwise each use of it could admit more.
+        var forData = used - freeable < bytesMax ? freeable : freeable - Reserve.UsedBytes;
+        return forData >= bytesMax / WorthwhileDivisor ? CommandRoom.Enough : CommandRoom.None;
     }
 
     private long FreeableBytes(OrderedStore store)

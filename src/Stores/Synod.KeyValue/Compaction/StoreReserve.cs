@@ -22,7 +22,6 @@ internal sealed class StoreReserve
     private volatile bool _isOpen;
     private bool _hasNewData;
     private long _storeBytes;
-    private long _usedBytes;
     private Instant _fullSince;
     private Instant _quietAt;
 
@@ -32,7 +31,9 @@ internal sealed class StoreReserve
     /// <summary>Whether the store is full, and the reserve has room.</summary>
     public bool IsOpen => _isOpen;
 
-    public bool IsHalfUsed => _usedBytes >= BytesMax / 2;
+    public long UsedBytes { get; private set; }
+
+    public bool IsHalfUsed => UsedBytes >= BytesMax / 2;
 
     /// <summary>Whether only the replicated alarm can stop the growth of the store.</summary>
     public bool NeedsAlarm { get; private set; }
@@ -43,17 +44,21 @@ internal sealed class StoreReserve
     /// <summary>The store is replaced by a snapshot, whose growth counts as data.</summary>
     public void Installed() => _storeBytes = long.MaxValue;
 
-    public void Turn(Instant now, CommandRoom room, long storeBytes, bool hasPredecessor)
+    /// <remarks>
+    /// A compaction can free the <paramref name="keptBytes"/> only after further writes. They do not count, because a
+    /// reserve that refuses these writes would never return.
+    /// </remarks>
+    public void Turn(Instant now, CommandRoom room, long storeBytes, bool hasPredecessor, long keptBytes = 0)
     {
         if (!_isFull)
         {
             _fullSince = now;
             _quietAt = now;
-            _usedBytes = 0;
+            UsedBytes = 0;
         }
         else if (!_hasNewData || storeBytes < _storeBytes)
         {
-            _usedBytes = Math.Max(0, _usedBytes + (storeBytes - _storeBytes));
+            UsedBytes = Math.Max(0, UsedBytes + (storeBytes - _storeBytes));
         }
         if (_hasNewData && now - _fullSince > InFlightMax)
         {
@@ -62,7 +67,7 @@ internal sealed class StoreReserve
         _hasNewData = false;
         _storeBytes = storeBytes;
         _isFull = room == CommandRoom.None || (_isFull && room == CommandRoom.Soon);
-        _isOpen = _isFull && _usedBytes < BytesMax;
+        _isOpen = _isFull && UsedBytes - keptBytes < BytesMax;
         NeedsAlarm = _isFull && (!_isOpen || hasPredecessor || now < _quietAt);
     }
 }

@@ -30,10 +30,12 @@ public sealed class StoreReserveTests
         Assert.Equal(isTaken, Store.Contains(Encoding.UTF8.GetBytes(key)));
     }
 
-    [Fact]
-    public void The_reserve_lies_above_all_data_and_has_an_end()
+    [Theory]
+    [InlineData(1 << 20)]
+    [InlineData(80 << 20)]
+    public void The_reserve_lies_above_all_data_and_returns_after_it_was_used_up(long quota)
     {
-        Fill(1 << 20);
+        Fill(quota);
         var before = Store.Size.TotalUsedBytes;
         for (var number = 0; Put($"{number}/{Lease:x}") is null; number++)
         {
@@ -44,6 +46,13 @@ public sealed class StoreReserveTests
 
         Assert.Null(Run(static writer => writer.LeaseRevoke(Lease)));
         _node.RunUntil("the alarm is cleared", () => Store.RaisedAlarms.Count == 0);
+        Assert.Equal(Failure.NoSpace, Run(WholeNode.PutOf(900_000, "data")));
+        Assert.Null(Run(static writer => writer.LeaseGrant(new(Lease, 3600))));
+        for (var number = 0; number < 10; number++)
+        {
+            Assert.Null(Put($"{number}/{Lease:x}"));
+        }
+        Assert.InRange(Store.Size.TotalUsedBytes - before, 0, StoreReserve.BytesMax / 2);
     }
 
     [Fact]
