@@ -35,6 +35,15 @@ internal static class ClockRules
         return TimeSpan.FromTicks(Math.Clamp((earlier ?? lower).Ticks, lower.Ticks, upper.Ticks));
     }
 
+    /// <summary>
+    /// The clocks that schedules follow. Learners often share a machine, whose wrong clock would outvote the voters. So
+    /// only a single voter is compared with a learner: with the one that differs most, so that one of the two is right.
+    /// </summary>
+    public static List<TimeSpan> ForSchedules(List<TimeSpan> voters, List<TimeSpan> learners) =>
+        voters is [var only] && learners.Count > 0
+            ? [only, learners.MaxBy(learner => (learner - only).Duration())]
+            : voters;
+
     public static bool IsWrong(TimeSpan ahead) => ahead.Duration() > DifferenceMax;
 
     /// <summary>

@@ -31,8 +31,8 @@ internal sealed class TimeOfDay(StoreContext context)
     }
 
     /// <summary>
-    /// The Unix milliseconds that the clock of each connected member has reached; null without a majority of the
-    /// voters. Learners count too, because a single voter has no other clock to compare with.
+    /// The Unix milliseconds that each clock of <see cref="ClockRules.ForSchedules"/> has reached; null without a
+    /// majority of the voters.
     /// </summary>
     public List<long>? ReadClocks()
     {
@@ -41,19 +41,24 @@ internal sealed class TimeOfDay(StoreContext context)
             return null;
         }
         var reports = context.Links.Reports;
-        var running = context.Machine.Now - default(Instant);
-        var clocks = new List<long>();
-        var voters = 0;
+        var voters = new List<TimeSpan>();
+        var learners = new List<TimeSpan>();
         foreach (var member in list.Members)
         {
             var isSelf = member.Id == context.Keys.Options.Self;
             if ((isSelf ? reports.OwnClockOrigin : reports.EarliestClockOriginOf(member.Id)) is { } origin)
             {
-                clocks.Add((origin + running).Ticks / TimeSpan.TicksPerMillisecond);
-                voters += list.Voters.Voters.Contains(member.Id) ? 1 : 0;
+                var origins = list.Voters.Voters.Contains(member.Id) ? voters : learners;
+                origins.Add(origin);
             }
         }
-        return 2 * voters > list.Voters.Voters.Count ? clocks : null;
+        if (2 * voters.Count <= list.Voters.Voters.Count)
+        {
+            return null;
+        }
+        var running = context.Machine.Now - default(Instant);
+        return ClockRules.ForSchedules(voters, learners)
+            .ConvertAll(origin => (origin + running).Ticks / TimeSpan.TicksPerMillisecond);
     }
 
     /// <summary>Takes the last reports. Without a majority, the earlier agreement stays.</summary>
