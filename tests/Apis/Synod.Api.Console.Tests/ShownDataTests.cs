@@ -52,6 +52,7 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
             "history":[{"time":"2027-01-03T03:00:00+00:00","outcome":"Missed","count":3}]}
             """);
         await PutAsync("synod/schedules/other", "no record");
+        await PutAsync("synod/schedules/damaged", """{"expression":"@daily","next":"soon","history":[null,{}]}""");
         await Page.GotoAsync("/#schedules");
         await SeeAsync("Next run: 2027-01-05 03:00:00 UTC");
         await SeeAsync("2027-01-03 03:00:00 UTC, and 2 before");

@@ -11,9 +11,10 @@ const utc = time => `${String(time).slice(0, 19).replace('T', ' ')} UTC`;
 function recordOf({ value }) {
   try {
     const record = JSON.parse(decode(value));
-    return record?.expression && record.next && Array.isArray(record.history) ? record : null;
+    const isSound = record.expression && record.next && record.history.every(each => typeof each.outcome === 'string');
+    return isSound ? record : null;
   } catch {
-    return null; // The prefix also has the keys of locks.
+    return null; // The prefix also has the keys of locks, and a damaged record must not hide the others.
   }
 }
 
