@@ -6,6 +6,12 @@ namespace Synod.Client.Scheduling;
 /// </summary>
 internal sealed class ScheduleRunner(Schedule schedule, IScheduleTerm term)
 {
+    /// <summary>
+    /// A former holder can learn of its loss as late as the next holder does. It gets so many pauses to record its
+    /// success or to take the overrun lock. Otherwise its run would be repeated, or overlap the next one.
+    /// </summary>
+    private const int TakeoverPauses = 3;
+
     /// <summary>A corrected clock or a deleted record is noticed within this time.</summary>
     public static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
 
@@ -13,6 +19,8 @@ internal sealed class ScheduleRunner(Schedule schedule, IScheduleTerm term)
 
     /// <summary>Whether a claim was sent since the last start. A restored backup can show an earlier one.</summary>
     private bool _hasClaimed;
+
+    private int _pauses;
 
     public async Task RunAsync()
     {
@@ -42,6 +50,12 @@ internal sealed class ScheduleRunner(Schedule schedule, IScheduleTerm term)
             _hasClaimed = false;
             var outcome = await term.RunJobAsync(claim).ConfigureAwait(false);
             await RecordAsync(outcome).ConfigureAwait(false);
+            return;
+        }
+        if (record?.Running is not null && _pauses < TakeoverPauses)
+        {
+            _pauses++;
+            await term.PauseAsync("an earlier run has lost its lock, and has no outcome yet").ConfigureAwait(false);
             return;
         }
         var now = await term.ReadTimeAsync().ConfigureAwait(false);

@@ -52,11 +52,13 @@ public sealed class ScheduleFaultTests
         var advance = cluster.Clock.AdvanceAsync(Day, Waiting.Deadline);
         await application.UntilRunsAsync(1);
 
+        var holder = Assert.Single((await keys.ListAsync(KeyRange.Prefix($"{Key}/runner/"))).Entries);
+        await application.StartAsync(cluster.Client);
+        await UntilKeysAsync(keys, $"{Key}/runner/", 2);
+
         if (losesLock)
         {
-            (await keys.DeleteAsync(KeyRange.Prefix($"{Key}/runner/"))).EnsureDone();
-            await UntilKeysAsync(keys, $"{Key}/overrun/", 1);
-            await application.StartAsync(cluster.Client);
+            (await keys.DeleteAsync(holder.Key)).EnsureDone();
             await application.UntilLoggedAsync("but has not ended");
             var late = new KeyTransaction().IfHeld(application.Runs.First().Lock).Put("late", "");
             Assert.IsType<NotDone>(await keys.CommitAsync(late));
@@ -64,8 +66,6 @@ public sealed class ScheduleFaultTests
         else
         {
             await first.StopAsync(new CancellationToken(canceled: true));
-            await application.StartAsync(cluster.Client);
-            await UntilKeysAsync(keys, $"{Key}/runner/", 2);
         }
         end.SetResult();
         await advance;
@@ -74,6 +74,24 @@ public sealed class ScheduleFaultTests
         Assert.Equal(RunOutcome.Succeeded, (await application.RecordAsync(cluster.Client)).Newest!.Outcome);
         await cluster.Clock.AdvanceAsync(Day, Waiting.Deadline);
         Assert.Equal(2, application.Runs.Count);
+    }
+
+    [Fact]
+    public async Task The_next_instance_leaves_the_former_one_time_to_record_its_success()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(1);
+        await using var application = new ScheduledApplication { Configure = each => each.RepeatInterrupted = true };
+        var claim = new RunClaim(cluster.Clock.Now, Attempt: 1, Token: 1, "former");
+        var record = new ScheduleRecord(application.Cron, "UTC", claim.Time + Day, []) { Running = claim };
+        (await cluster.Client.Keys.PutAsync(Key, record.Write())).EnsureDone();
+
+        await application.StartAsync(cluster.Client);
+        await application.UntilLoggedAsync(application.Name);
+        var ended = record.With(RecordedOutcome.Of(claim, RunOutcome.Succeeded));
+        (await cluster.Client.Keys.PutAsync(Key, ended.Write())).EnsureDone();
+        await cluster.Clock.AdvanceAsync(Day, Waiting.Deadline);
+
+        Assert.Equal(record.Next, Assert.Single(application.Runs).Time);
     }
 
     [Theory]
