@@ -14,13 +14,17 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
     /// <summary>A timer can fire a little early, and a wait below a millisecond would spin.</summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>The wait for further endpoints after a majority. A frozen one would otherwise delay each run.</summary>
+    private static readonly TimeSpan MinorityWaitMax = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Whether the clock of a single server counts alone, so that all clients read the same time.</summary>
     public bool TrustsSingleServer { get; init; }
 
     public async Task<TimeBounds?> ReadAsync(CancellationToken cancellation)
     {
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var singles = new List<Answer>();
-        var requests = client.Endpoints.Distinct().Select(endpoint => AskAsync(endpoint, cancellation));
+        var requests = client.Endpoints.Distinct().Select(endpoint => AskAsync(endpoint, enough.Token)).ToList();
         await foreach (var request in Task.WhenEach(requests).ConfigureAwait(false))
         {
             if (await request.ConfigureAwait(false) is not { } answer)
@@ -32,6 +36,10 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
                 return BoundsOf([answer]);
             }
             singles.Add(answer);
+            if (2 * singles.Count > requests.Count)
+            {
+                enough.CancelAfter(MinorityWaitMax);
+            }
         }
         return BoundsOf(singles);
     }
@@ -43,7 +51,7 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
     {
         List<DateTimeOffset> clocks =
         [
-            .. from answer in answers
+            .. from answer in answers.OrderBy(static each => each.Endpoint.AbsoluteUri, StringComparer.Ordinal)
                from clock in answer.Clocks
                select clock + Stopwatch.GetElapsedTime(answer.Arrived),
         ];
@@ -57,23 +65,23 @@ internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
             using var response = await client.GetPageAsync(endpoint, "/time", cancellation).ConfigureAwait(false);
             if (response is { StatusCode: HttpStatusCode.NotFound, Headers.Date: { } date })
             {
-                return new Answer([date], IsOfCluster: false);
+                return new Answer(endpoint, [date], IsOfCluster: false);
             }
             response.EnsureSuccessStatusCode();
             using var page = JsonDocument.Parse(
                 await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
             var clocks = page.RootElement.GetProperty("clocks").EnumerateArray()
                 .Select(static clock => DateTimeOffset.FromUnixTimeMilliseconds(clock.GetInt64()));
-            return new Answer([.. clocks], IsOfCluster: true);
+            return new Answer(endpoint, [.. clocks], IsOfCluster: true);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException
-            or InvalidOperationException or KeyNotFoundException)
+            or InvalidOperationException or KeyNotFoundException or FormatException or ArgumentOutOfRangeException)
         {
             return null; // The caller reports it if no endpoint answers.
         }
     }
 
-    private sealed record Answer(DateTimeOffset[] Clocks, bool IsOfCluster)
+    private sealed record Answer(Uri Endpoint, DateTimeOffset[] Clocks, bool IsOfCluster)
     {
         public long Arrived { get; } = Stopwatch.GetTimestamp();
     }

@@ -21,19 +21,34 @@ internal sealed record ScheduleRecord(
 
     public DateTimeOffset? LastSuccess { get; init; }
 
-    /// <summary>How long a clock that is behind can have delayed <see cref="Next"/>. That delay is excused.</summary>
+    /// <summary>The last <see cref="TimeBounds.Skew"/>. Another instance can hold the lock when it changes.</summary>
+    public TimeSpan ClockSkew { get; init; }
+
+    /// <summary>How much lateness is excused, because a clock that was behind can have caused it.</summary>
     public TimeSpan ClockDelay { get; init; }
 
-    /// <summary>The last occurrence with that excuse; null while the clocks still differ.</summary>
+    /// <summary>The last occurrence with that excuse; null without one.</summary>
     public DateTimeOffset? ClockDelayUntil { get; init; }
 
     [JsonIgnore]
     public RecordedOutcome? Newest => History.Count > 0 ? History[0] : null;
 
+    /// <summary>Other values could overflow a calculation, and that exception would stop each instance.</summary>
+    private bool IsSound =>
+        Next >= DateTimeOffset.UnixEpoch && History.All(static outcome => outcome is not null)
+        && ClockDelay >= TimeSpan.Zero && ClockDelay <= ScheduleRules.ClockDelayMax
+        && ClockSkew.Ticks >= -DateTime.MaxValue.Ticks && ClockSkew.Ticks <= DateTime.MaxValue.Ticks;
+
     /// <exception cref="JsonException">The value is no such record.</exception>
-    public static ScheduleRecord Read(StoredValue value) =>
-        JsonSerializer.Deserialize(value.Bytes.Span, ScheduleJson.Default.ScheduleRecord)
-        ?? throw new JsonException("The value is null.");
+    public static ScheduleRecord Read(StoredValue value)
+    {
+        var record = JsonSerializer.Deserialize(value.Bytes.Span, ScheduleJson.Default.ScheduleRecord);
+        if (record is not { IsSound: true })
+        {
+            throw new JsonException("The record of the schedule is damaged.");
+        }
+        return record;
+    }
 
     public StoredValue Write() => JsonSerializer.SerializeToUtf8Bytes(this, ScheduleJson.Default.ScheduleRecord);
 

@@ -50,10 +50,10 @@ internal sealed class ScheduleReport(Schedule schedule, ILogger log)
 
     public void CheckClocks(TimeBounds now)
     {
-        var differ = now.Width > ScheduleRules.ClockNoise;
+        var differ = now.Skew.Duration() > ScheduleRules.ClockNoise;
         if (differ && !_clocksDiffer)
         {
-            log.ClocksDiffer(schedule.Name, (long)now.Width.TotalSeconds);
+            log.ClocksDiffer(schedule.Name, (long)now.Skew.Duration().TotalSeconds);
         }
         _clocksDiffer = differ;
 

@@ -24,7 +24,10 @@ internal sealed class ScheduleRules(Schedule schedule, long token, string instan
     {
         if (record is null)
         {
-            return new ScheduleRecord(Own.Expression, Own.Zone.Id, Own.After(now.Earliest), []);
+            return new ScheduleRecord(Own.Expression, Own.Zone.Id, Own.After(now.Earliest), [])
+            {
+                ClockSkew = now.Skew,
+            };
         }
         if (record.Running is { } claim)
         {
@@ -32,30 +35,29 @@ internal sealed class ScheduleRules(Schedule schedule, long token, string instan
                 ? record with { Running = new RunClaim(claim.Time, claim.Attempt + 1, token, instance) }
                 : record.With(RecordedOutcome.Of(claim, RunOutcome.Interrupted));
         }
-        var changed = record.Next <= now.Earliest
-            ? ClaimOrMiss(EndClockDelay(record, now), now)
-            : NoteClockDelay(record, now);
+        var changed = ExcuseClockDelay(record, now);
+        if (changed.Next <= now.Earliest)
+        {
+            changed = ClaimOrMiss(changed, now);
+        }
         changed = AdoptTimetable(changed, now);
         return ReferenceEquals(changed, record) ? null : changed;
     }
 
-    private static TimeSpan DelayOf(TimeBounds now) => now.Width < ClockDelayMax ? now.Width : ClockDelayMax;
-
-    /// <summary>The delay is stored, because another instance can hold the lock when the clock is corrected.</summary>
-    private static ScheduleRecord NoteClockDelay(ScheduleRecord record, TimeBounds now) =>
-        (DelayOf(now) - record.ClockDelay).Duration() > ClockNoise || record.ClockDelayUntil is not null
-            ? record with { ClockDelay = DelayOf(now), ClockDelayUntil = null }
-            : record;
-
-    /// <summary>A job gets the length of the delay to catch up. One that is never idle would stay behind.</summary>
-    private static ScheduleRecord EndClockDelay(ScheduleRecord record, TimeBounds now)
+    /// <summary>
+    /// When the skew changes, the earlier clock can have jumped ahead by the former skew. That much lateness is excused
+    /// until the job has caught up. The excuse also expires, because a job that is never idle would stay behind.
+    /// </summary>
+    private static ScheduleRecord ExcuseClockDelay(ScheduleRecord record, TimeBounds now)
     {
-        if (record.Next > record.ClockDelayUntil)
+        if ((now.Skew - record.ClockSkew).Duration() > ClockNoise)
         {
-            return NoteClockDelay(record, now);
+            var sum = record.ClockDelay + record.ClockSkew.Duration();
+            var delay = sum < ClockDelayMax ? sum : ClockDelayMax;
+            record = record with { ClockSkew = now.Skew, ClockDelay = delay, ClockDelayUntil = now.Earliest + delay };
         }
-        return record.ClockDelayUntil is null && record.ClockDelay - DelayOf(now) > ClockNoise
-            ? record with { ClockDelayUntil = now.Earliest + record.ClockDelay }
+        return record.ClockDelayUntil is { } until && (record.Next > now.Earliest || record.Next > until)
+            ? record with { ClockDelay = TimeSpan.Zero, ClockDelayUntil = null }
             : record;
     }
 
@@ -94,7 +96,9 @@ internal sealed class ScheduleRules(Schedule schedule, long token, string instan
     /// </summary>
     private ScheduleRecord AdoptTimetable(ScheduleRecord record, TimeBounds now)
     {
-        if (Own.IsThatOf(record) || record.Next <= now.Earliest)
+        // The clock of the first start was ahead. Without an outcome, an earlier beginning repeats nothing.
+        var beganAhead = record.Newest is null && record.Next > Own.After(now.Latest + ClockNoise);
+        if ((Own.IsThatOf(record) && !beganAhead) || record.Next <= now.Earliest)
         {
             return record;
         }

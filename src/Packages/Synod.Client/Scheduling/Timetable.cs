@@ -12,8 +12,13 @@ internal sealed class Timetable
     /// <exception cref="FormatException">The expression is wrong, or the time zone is unknown.</exception>
     public Timetable(string expression, string timeZone)
     {
-        var fields = expression.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+        var fields = expression.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
         Expression = string.Join(' ', fields);
+        // AWS writes a nightly job as "0 3 * * ? *". Cronos would take the minute for the second, and run it hourly.
+        if (fields is [_, _, _, _, "?", _] or [_, _, "?", _, _, _])
+        {
+            throw new FormatException($"A schedule has no year. Remove the last field of \"{expression}\".");
+        }
         if (!TimeZoneInfo.TryFindSystemTimeZoneById(timeZone, out var zone))
         {
             throw new FormatException(

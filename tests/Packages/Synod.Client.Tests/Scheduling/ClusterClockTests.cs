@@ -14,6 +14,8 @@ public sealed class ClusterClockTests
     [InlineData("hangs,date 9,page 5 5 9", 5, 5)]
     [InlineData("date 9,date 5,date 5", 5, 5)]
     [InlineData("down,date 5,date 9", 5, 9)]
+    [InlineData("hangs,date 5,date 9", 5, 9)]
+    [InlineData("text 1.5,text 999999999999999999", null, null)]
     [InlineData("date -5", -5, 0)]
     [InlineData("down,starts 5", null, null)]
     public async Task No_single_clock_decides(string servers, int? earliest, int? latest)
@@ -26,7 +28,7 @@ public sealed class ClusterClockTests
             RequestTimeout = TimeSpan.FromHours(1),
         });
 
-        var time = await client.Clock.ReadAsync(default);
+        var time = await client.Clock.ReadAsync(default).WaitAsync(TimeSpan.FromSeconds(30));
 
         Assert.Equal((earliest, latest), (DaysAhead(time?.Earliest), DaysAhead(time?.Latest)));
     }
@@ -40,6 +42,10 @@ public sealed class ClusterClockTests
             HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var words = answers[request.RequestUri!.Port - 1].Split(' ');
+            if (words[0] == "text")
+            {
+                return new(HttpStatusCode.OK) { Content = new StringContent($$"""{"clocks":[{{words[1]}}]}""") };
+            }
             var clocks = Array.ConvertAll(
                 words[1..], days => DateTimeOffset.UtcNow.AddDays(int.Parse(days, CultureInfo.InvariantCulture)));
             var list = string.Join(',', clocks.Select(static clock => clock.ToUnixTimeMilliseconds()));

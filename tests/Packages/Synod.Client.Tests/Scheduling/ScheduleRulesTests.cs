@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Synod.Client.Scheduling;
 
 namespace Synod.Client.Tests.Scheduling;
@@ -16,12 +17,26 @@ public sealed class ScheduleRulesTests
     [InlineData("job", "0 25 * * *", "UTC", "no cron expression")]
     [InlineData("job", "H 3 * * *", "UTC", "no cron expression")]
     [InlineData("job", null, "UTC", "no cron expression")]
+    [InlineData("job", "0 3 * * ? *", "UTC", "no year")]
     [InlineData("job", "0 3 30 2 *", "UTC", "never occurs")]
     [InlineData("job", Nightly, "Europe/Atlantis", "time zone")]
     [InlineData("job", Nightly, null, "time zone")]
     [InlineData("job/runner", Nightly, "UTC", "slash")]
     public void A_wrong_schedule_is_refused(string name, string? cron, string? zone, string reason) => Assert.Contains(
         reason, Assert.Throws<ArgumentException>(() => Schedule.Of(name, cron!, new() { TimeZone = zone! })).Message);
+
+    [Theory]
+    [InlineData(" 0\t3  * * * \r\n")]
+    [InlineData("0\u00a03 * * *")]
+    [InlineData("00 03 * * mon-sun")]
+    [InlineData("0 0 3 * * ?")]
+    [InlineData("0 0 3 ? * *")]
+    public void An_expression_is_read_as_people_write_it(string cron) =>
+        Assert.Equal(At("01-01 03:00"), new Timetable(cron, "UTC").After(At("01-01 00:00")));
+
+    [Fact]
+    public void The_day_and_the_weekday_must_both_match() =>
+        Assert.Equal(At("08-13 03:00"), new Timetable("0 3 13 * FRI", "UTC").After(At("01-01 00:00")));
 
     [Theory]
     [InlineData("30 2 * * *", "03-27 12:00", "03-28 01:00", "03-29 00:30")]
@@ -85,6 +100,42 @@ public sealed class ScheduleRulesTests
     }
 
     [Fact]
+    public void A_clock_that_stays_wrong_does_not_turn_an_outage_into_a_queue()
+    {
+        Runs("* * * * *", "01-01 00:00", otherClock: "01-05 00:00");
+        Assert.Equal([At("01-01 01:00")], Runs("* * * * *", "01-01 01:00", otherClock: "01-05 01:00"));
+        Assert.Equal(59, Missed());
+    }
+
+    [Fact]
+    public void A_clock_that_is_first_behind_and_then_as_far_ahead_skips_nothing()
+    {
+        Runs(Nightly, "01-01 02:30", otherClock: "01-01 03:30");
+        Assert.Equal([At("01-01 03:00")], Runs(Nightly, "01-01 04:30", otherClock: "01-01 03:30"));
+    }
+
+    [Fact]
+    public void A_first_start_with_a_clock_that_is_ahead_does_not_postpone_the_job()
+    {
+        Runs(Nightly, "12-01 00:00");
+        Runs(Nightly, "01-01 00:00");
+        Assert.Equal([At("01-01 03:00")], Runs(Nightly, "01-01 03:00"));
+    }
+
+    [Theory]
+    [InlineData("[]", "[null]")]
+    [InlineData("2027-01-01T03", "0001-01-01T00")]
+    [InlineData("Delay\":\"", "Delay\":\"9999999.")]
+    [InlineData("Delay\":\"", "Delay\":\"-1.")]
+    [InlineData("Skew\":\"", "Skew\":\"-9999999.")]
+    public void A_damaged_record_is_refused(string sound, string damaged)
+    {
+        Runs(Nightly, "01-01 00:00");
+        var stored = _record!.Write().ToString().Replace(sound, damaged, StringComparison.Ordinal);
+        Assert.Throws<JsonException>(() => ScheduleRecord.Read(stored));
+    }
+
+    [Fact]
     public void A_job_that_is_never_idle_does_not_stay_behind_after_a_wrong_clock()
     {
         const string Hourly = "0 * * * *";
@@ -118,7 +169,7 @@ public sealed class ScheduleRulesTests
             {"expression":"0 3 * * *","timeZone":"UTC","next":"2027-01-02T03:00:00+00:00","history":[{"time":
             "2027-01-01T03:00:00+00:00","outcome":"Succeeded","count":1,"claim":{"time":"2027-01-01T03:00:00+00:00",
             "attempt":1,"token":7,"instance":"a"}}],"lastRun":"2027-01-01T03:00:00+00:00",
-            "lastSuccess":"2027-01-01T03:00:00+00:00","clockDelay":"00:00:00"}
+            "lastSuccess":"2027-01-01T03:00:00+00:00","clockSkew":"00:00:00","clockDelay":"00:00:00"}
             """.ReplaceLineEndings("");
         Runs(Nightly, "01-01 00:00");
         Runs(Nightly, "01-01 03:00");
