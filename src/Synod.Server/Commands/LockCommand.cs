@@ -21,7 +21,9 @@ internal static class LockCommand
         Examples:
           synod lock locks/report -- ./report.sh --all
           synod lock --no-wait locks/report -- sh -c 'echo "token $SYNOD_TOKEN"'
-          0 3 * * * synod lock --once-per 24h locks/backup -- /opt/backup.sh     in several crontabs
+
+        In the crontabs of several machines, this line runs once a night:
+          0 3 * * * /usr/local/bin/synod lock --once-per 24h locks/backup -- /opt/backup.sh
 
         The exit code is that of the command, or 128 plus the signal that has ended it. Otherwise:
           0    --once-per: this period has had its run

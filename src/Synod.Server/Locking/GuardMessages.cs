@@ -6,7 +6,7 @@ namespace Synod.Server.Locking;
 /// <summary>What the holder tells its guard after <see cref="GuardStart"/>. Closing the pipe ends the run.</summary>
 internal enum GuardOrder : byte
 {
-    Renewed,
+    LeaseEnds,
     Signal,
 }
 
@@ -30,7 +30,7 @@ internal readonly record struct GuardReport(RunEnd End, int Code = 0);
 /// </summary>
 internal sealed record LeaseEnd(long MonotonicTicks, long WallTicks)
 {
-    private static LeaseEnd Now => new(Stopwatch.GetElapsedTime(0).Ticks, TimeProvider.System.GetUtcNow().UtcTicks);
+    public static LeaseEnd Now => new(Stopwatch.GetElapsedTime(0).Ticks, TimeProvider.System.GetUtcNow().UtcTicks);
 
     public TimeSpan Rest => new(Math.Min(MonotonicTicks - Now.MonotonicTicks, WallTicks - Now.WallTicks));
 

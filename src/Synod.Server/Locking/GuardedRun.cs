@@ -8,13 +8,14 @@ namespace Synod.Server.Locking;
 /// <summary>The holder's side of a run: it starts the <see cref="LockGuard"/>, and reports each renewal.</summary>
 internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSignals signals)
 {
+    /// <summary>A shell can start children before it becomes this process.</summary>
+    private readonly List<int> _inherited = ProcessTree.Descendants().ConvertAll(static process => process.Id);
     private int _guard;
     private int? _guardExitCode;
 
     /// <summary>Returns when no process of the command is left.</summary>
     public GuardReport Run()
     {
-        var inherited = ProcessTree.Descendants(); // A shell can start children before it becomes this process.
         ProcessTree.AdoptOrphans();
         using var reports = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.Inheritable);
         using (var orders = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable))
@@ -30,9 +31,9 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
         {
             return new((RunEnd)end, reports.ReadByte());
         }
-        while (ProcessTree.Descendants(inherited) is [_, ..] orphans)
+        while (ProcessTree.Descendants(_inherited) is [_, ..] orphans)
         {
-            orphans.ForEach(static process => Signals.Send(process, Signals.Kill));
+            orphans.ForEach(static process => Signals.Send(process.Id, Signals.Kill));
             AwaitTick();
         }
         return new(RunEnd.GuardDied, _guardExitCode.Value);
@@ -73,7 +74,7 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
                 if (renewal != held.Place.Lease.LastRenewal)
                 {
                     renewal = held.Place.Lease.LastRenewal;
-                    orders.Write((byte)GuardOrder.Renewed);
+                    orders.Write((byte)GuardOrder.LeaseEnds);
                     LeaseEnd.Of(renewal, options.TimeToLive).Write(orders);
                 }
                 foreach (var signal in signals.Take().Where(signal => !HasReachedCommand(signal)))
@@ -81,6 +82,13 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
                     orders.Write([(byte)GuardOrder.Signal, (byte)signal]);
                 }
                 AwaitTick();
+            }
+            // An early loss means that the key is gone. The next holder may run already, so the command gets no time.
+            if (held.Lost.IsCancellationRequested
+                && new StopRule(options.TimeToLive).MayRun(renewal.RestOf(options.TimeToLive)))
+            {
+                orders.Write((byte)GuardOrder.LeaseEnds);
+                LeaseEnd.Now.Write(orders);
             }
         }
         catch (IOException)
@@ -91,13 +99,14 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
 
     /// <summary>A terminal signals the whole group, and many programs abort at a second Ctrl-C.</summary>
     private bool HasReachedCommand(int signal) => signal is Signals.Interrupt or Signals.Quit
-        && ProcessTree.Self.IsInForeground && ProcessTree.Descendants().Exists(process => process != _guard);
+        && ProcessTree.Self.IsInForeground && ProcessTree.Descendants().Exists(process => process.Parent == _guard);
 
     private void AwaitTick()
     {
         Thread.Sleep(LockGuard.Tick);
         var children = ProcessTree.Collect(_guard);
         _guardExitCode ??= children.ExitCode;
+        _inherited.RemoveAll(static process => !Signals.Exists(process)); // The command can get such an id.
         if (children.HasStopped)
         {
             Signals.Send(_guard, Signals.Continue);

@@ -45,7 +45,7 @@ internal sealed class LockGuard(GuardStart start)
 
     private GuardReport RunCommand()
     {
-        using var tie = Pipes.CreateForChildren();
+        using var ties = new ProcessTies();
         if (!_isHeld || !_rule.MayRun(_end.Rest))
         {
             return new(RunEnd.LostBeforeStart);
@@ -53,36 +53,40 @@ internal sealed class LockGuard(GuardStart start)
         int command;
         try
         {
-            command = ProcessStart.Run(start.Command[0], start.Command, ProcessStart.OwnVariables, start.Group);
+            command = ProcessStart.RunCommand(start.Command, start.Group);
         }
         catch (Win32Exception e)
         {
             return new(RunEnd.NotStarted, e.NativeErrorCode);
         }
-        // This acts if the holder and the guard are killed together. A shared group has processes of others.
-        Pipes.KillOnClose(tie, start.Group == ProcessStart.NewGroup ? -command : command);
-        return Watch(command, tie);
+        ties.Add(command, start.Group == ProcessStart.NewGroup ? command : start.Group);
+        return Watch(command, ties);
     }
 
-    private GuardReport Watch(int command, Stream tie)
+    private GuardReport Watch(int command, ProcessTies ties)
     {
         int? exitCode = null;
         while (true)
         {
             var children = ProcessTree.Collect(command);
             exitCode ??= children.ExitCode;
-            var stop = _rule.Turn(Stopwatch.GetElapsedTime(0), _end.Rest, _isHeld, hasExited: exitCode is not null);
+            var isHeld = _isHeld; // It is read first, because the last order can shorten the lease.
+            var stop = _rule.Turn(Stopwatch.GetElapsedTime(0), _end.Rest, isHeld, hasExited: exitCode is not null);
             if (!children.HasChildren)
             {
                 return new(_rule.IsInterrupted ? RunEnd.Lost : RunEnd.Exited, exitCode!.Value);
             }
             if (stop == Signals.Kill)
             {
-                tie.Close(); // The kernel kills a group at once, however fast its processes fork.
+                ties.KillAll(); // The kernel kills a group at once, however fast its processes fork.
             }
             if (stop is { } signal)
             {
-                ProcessTree.Descendants().ForEach(process => Signals.Send(process, signal));
+                ProcessTree.Descendants().ForEach(process => Signals.Send(process.Id, signal));
+            }
+            else
+            {
+                ties.SearchIfDue();
             }
             if (exitCode is null)
             {
@@ -98,7 +102,7 @@ internal sealed class LockGuard(GuardStart start)
         {
             while (true)
             {
-                if ((GuardOrder)orders.ReadByte() == GuardOrder.Renewed)
+                if ((GuardOrder)orders.ReadByte() == GuardOrder.LeaseEnds)
                 {
                     _end = LeaseEnd.Read(orders);
                 }

@@ -37,6 +37,11 @@ internal sealed class LockedJob(SynodClient client, LockOptions options, TextWri
         var exitCode = await TryRunAsync(signalled.Token).ConfigureAwait(false);
         // After an unexpected exception, processes may still run. So only this path releases the lock.
         await Task.WhenAny(client.DisposeAsync().AsTask(), Task.Delay(ReleaseMax)).ConfigureAwait(false);
+        if (exitCode == LockExit.OfSignal(Signals.Interrupt) && signalled.IsCancellationRequested
+            && ProcessTree.Self.IsInForeground)
+        {
+            Signals.EndBy(Signals.Interrupt); // After a mere exit code, bash continues its script despite Ctrl-C.
+        }
         return exitCode;
     }
 

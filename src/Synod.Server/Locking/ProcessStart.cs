@@ -12,6 +12,7 @@ internal static partial class ProcessStart
 {
     public const int NewGroup = 0;
 
+    private const int UnknownFormat = 8;
     private const short SetsGroupDefaultsAndMask = 2 | 4 | 8;
 
     /// <summary>glibc and musl need 42 words for the attributes, and 16 for a set of signals.</summary>
@@ -27,6 +28,21 @@ internal static partial class ProcessStart
         lastArguments.Any(static text => text.Contains('\uFFFD', StringComparison.Ordinal))
             ? ReadList("/proc/self/cmdline")[^lastArguments.Length..]
             : [.. lastArguments.Select(Encoding.UTF8.GetBytes)];
+
+    /// <summary>As with cron and flock, the shell runs a script that lacks <c>#!</c>.</summary>
+    /// <inheritdoc cref="Run"/>
+    public static int RunCommand(IReadOnlyList<byte[]> command, int group)
+    {
+        try
+        {
+            return Run(command[0], command, OwnVariables, group);
+        }
+        catch (Win32Exception e) when (e.NativeErrorCode == UnknownFormat)
+        {
+            byte[][] shell = [[.. "/bin/sh"u8], [.. "-c"u8], [.. "exec \"$0\" \"$@\""u8], .. command];
+            return Run(shell[0], shell, OwnVariables, group);
+        }
+    }
 
     /// <returns>The id of the process.</returns>
     /// <exception cref="Win32Exception">It has not started.</exception>

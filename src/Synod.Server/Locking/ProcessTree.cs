@@ -35,16 +35,16 @@ internal static partial class ProcessTree
     public static void Rename(string name) => _ = prctl(SetName, name, 0, 0, 0);
 
     /// <summary>Lists parents before their children, without the spared processes and those below them.</summary>
-    public static List<int> Descendants(params IReadOnlyList<int> spared)
+    public static List<ProcessEntry> Descendants(params IReadOnlyList<int> spared)
     {
         var children = Directory.EnumerateDirectories("/proc")
             .Select(static path => int.TryParse(Path.GetFileName(path), out var id) ? Read(id) : null)
             .OfType<ProcessEntry>().Where(entry => entry.Id != Environment.ProcessId && !spared.Contains(entry.Id))
-            .ToLookup(static entry => entry.Parent, static entry => entry.Id);
+            .ToLookup(static entry => entry.Parent);
         var found = children[Environment.ProcessId].ToList();
         for (var index = 0; index < found.Count; index++)
         {
-            found.AddRange(children[found[index]]);
+            found.AddRange(children[found[index].Id]);
         }
         return found;
     }

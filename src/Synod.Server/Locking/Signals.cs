@@ -16,6 +16,7 @@ internal static partial class Signals
     private const int User2 = 12;
     private const int Alarm = 14;
     private const int Child = 17;
+    private const int NotPermitted = 1;
 
     /// <summary>Never disposed. Otherwise a late signal would replace the exit code of the command.</summary>
     private static readonly List<PosixSignalRegistration> Registrations = [];
@@ -37,7 +38,17 @@ internal static partial class Signals
     /// <summary>It has no effect if the process has ended, or belongs to another user.</summary>
     public static void Send(int process, int number) => _ = kill(process, number);
 
-    [LibraryImport("libc")]
+    /// <summary>A negative id names a process group.</summary>
+    public static bool Exists(int process) => kill(process, 0) == 0 || Marshal.GetLastPInvokeError() == NotPermitted;
+
+    /// <summary>Ends this process as if it had no handler for the signal.</summary>
+    public static void EndBy(int number)
+    {
+        _ = signal(number, 0);
+        Send(Environment.ProcessId, number);
+    }
+
+    [LibraryImport("libc", SetLastError = true)]
     private static partial int kill(int process, int number);
 
     [LibraryImport("libc")]

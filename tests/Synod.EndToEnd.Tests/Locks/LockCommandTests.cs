@@ -14,11 +14,12 @@ public sealed class LockCommandTests(ITestOutputHelper output) : IAsyncLifetime
         await() { until [ -s "$1" ]; do sleep 0.1; done; }
         hold() {
           rm -f ready
-          setsid "$PROGRAM" lock --ttl 10s job -- sh -c "exec 9>alive; flock 9; echo \$PPID >guard; $1" &
+          setsid "$PROGRAM" lock --ttl ${2:-10s} job -- sh -c "exec 9>alive; flock 9; echo \$PPID >guard; $1" &
           holder=$!
           await ready
         }
         stubborn='trap "" TERM; (setsid sh -c "echo >ready; sleep 100" &); sleep 100 & wait'
+        polite='trap "echo asked; exit" TERM; sleep 100 & echo >ready; wait'
         next() { etcdctl --endpoints "$SYNOD_ENDPOINTS" lock job -- flock -n alive echo alone; }
 
         """;
@@ -47,14 +48,54 @@ public sealed class LockCommandTests(ITestOutputHelper output) : IAsyncLifetime
         """,
         "lock-guard\n0\nalone");
 
+    /// <summary>Like ssh, the job closes unknown descriptors. Each tie shows as two descriptors with O_ASYNC.</summary>
+    [Theory]
+    [InlineData("exec python3 job.py", 1)]
+    [InlineData("timeout 100 python3 job.py; :", 2)]
+    [InlineData("(setsid python3 job.py &); sleep 100", 2)]
+    public Task The_kernel_also_kills_processes_that_leave_the_group_or_close_their_files(string job, int ties) =>
+        ExpectAsync(
+            $"""
+            echo 'import os, time; os.closerange(10, 999); os.system("echo >ready"); time.sleep(100)' >job.py
+            hold '{job}'
+            until [ $(cat /proc/$(cat guard)/fdinfo/* | grep -c '^flags.*2....$') = {2 * ties} ]; do sleep 0.1; done
+            kill -STOP $holder; kill -KILL $(cat guard) $holder; next
+            """,
+            "alone");
+
     [Fact]
-    public Task A_holder_that_is_cut_off_or_loses_its_key_asks_the_command_to_end() => ExpectAsync(
-        $"""
-        polite='trap "echo asked; exit" TERM; sleep 100 & echo >ready; wait'
-        hold "$polite"; "$PROGRAM" del --prefix job/ >&2; wait $holder; echo $?
-        hold "$polite"; kill -STOP {_cluster.Nodes[0].ProcessId}; wait $holder; echo $?
+    public Task A_holder_that_is_cut_off_asks_the_command_to_end() => ExpectAsync(
+        $"""hold "$polite" 30s; kill -STOP {_cluster.Nodes[0].ProcessId}; wait $holder; echo $?""", "asked\n124");
+
+    [Fact]
+    public Task A_command_gets_no_time_beside_the_next_holder_if_its_key_is_deleted() => ExpectAsync(
+        """hold "$polite" 1h; "$PROGRAM" del --prefix job/ >&2; wait $holder; echo $?""", "124");
+
+    [Fact]
+    public Task The_shell_runs_a_script_that_names_no_interpreter() => ExpectAsync(
+        """
+        mkdir bin; echo 'echo "<$1>"; exit 3' >bin/plain; chmod +x bin/plain
+        PATH=$PWD/bin:$PATH; lock job -- plain 'a $b' <&-
         """,
-        "asked\n124\nasked\n124");
+        "<a $b>\nexit 3");
+
+    [Fact]
+    public Task Ctrl_C_also_ends_the_calling_script() => ExpectAsync(
+        """
+        python3 - <<'END'
+        import os, pty, signal
+        shell, terminal = pty.fork()
+        if shell == 0:
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
+            os.execlp("bash", "bash", "-c", 'echo @ >mark; "$PROGRAM" lock job -- cat mark -; exit 0')
+        while b"@" not in os.read(terminal, 100):
+            pass
+        os.write(terminal, b"\3")
+        print(os.waitstatus_to_exitcode(os.wait()[1]))
+        END
+        lock --no-wait job -- true
+        """,
+        "-2\nexit 0");
 
     [Fact]
     public Task The_command_runs_as_it_would_without_the_lock() => ExpectAsync(
