@@ -7,7 +7,8 @@ internal static class DocumentedCalls
 {
     /// <summary>What its route answers.</summary>
     public const string Expected =
-        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid, expired 0";
+        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid, expired 0, "
+        + "counted 5";
 
     public const string Source = """
         using System.Text.Json.Serialization;
@@ -60,7 +61,20 @@ internal static class DocumentedCalls
                     await cache.GetStringAsync("entry"), protector.Unprotect(protector.Protect("secret")),
                     (await node.Members.ListAsync())[0].Name, await RestoreAsync(node),
                     await ConnectAsync(services.GetRequiredService<IConfiguration>()["Synod:ClientUrl"]),
-                    await ChangeTypesAsync());
+                    await ChangeTypesAsync(), await CountAsync());
+            }
+
+            private static async Task<string> CountAsync()
+            {
+                await using var cluster = await SynodTestCluster.StartAsync(3, options =>
+                {
+                    options.RequestTimeout = TimeSpan.FromMinutes(1);
+                    options.AddRegisters();
+                });
+                await using var held = await cluster.Nodes[0].Registers.Locks.AcquireAsync("locks/count");
+                var json = OrdersJson.Default.Int32;
+                (await cluster.Nodes[1].Registers.PutAsync("count", 4, json)).EnsureDone();
+                return $"counted {await cluster.Nodes[2].Registers.UpdateAsync("count", count => count + 1, json)}";
             }
 
             private static async Task<string> RestoreAsync(SynodNode node)
