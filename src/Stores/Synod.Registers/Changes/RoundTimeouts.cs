@@ -8,6 +8,9 @@ internal sealed class RoundTimeouts(
     RegisterContext context, RoundTable table, RoundPhases phases, ChangeForwarding forwarding, ChangeEndings endings,
     RoundKinds kinds)
 {
+    /// <summary>The first check often comes just too early. A whole further wait would double the pause.</summary>
+    private const int ChecksPerPatience = 5;
+
     /// <summary>Continues an attempt that got no answer in time, or whose waiting time is over.</summary>
     public void Continue(KeyProposer key)
     {
@@ -48,7 +51,7 @@ internal sealed class RoundTimeouts(
                 table.Queue(key); // The forwarded changes have timed out.
                 break;
             case Stage.Forwarding when forwarding.IsWorthWaiting(key):
-                table.Wait(key, context.Options.ForwardPatience);
+                table.Wait(key, context.Options.ForwardPatience / ChecksPerPatience);
                 break;
             case Stage.Forwarding:
                 context.Peers.MarkSilent(key.ForwardedTo);
