@@ -50,7 +50,7 @@ internal sealed class RegisterMemory(RegisterContext context)
 
     private long IntentReserveBytes => Math.Max(BytesMax / IntentReserveDivisor, IntentReserveBytesMin);
 
-    /// <summary>Intents and the last long value can have used one half.</summary>
+    /// <summary>Intents and the value that filled the store can take half of it.</summary>
     private long LockReserveBytes => 2 * IntentReserveBytes;
 
     /// <summary>Whether intents of this size fit into the free memory and the reserve.</summary>
@@ -60,12 +60,17 @@ internal sealed class RegisterMemory(RegisterContext context)
     /// <summary>Whether a change must be refused, because it needs memory and there is none.</summary>
     public bool Refuses(ReadOnlyMemory<byte>? before, in ChangeResult result)
     {
-        if (!result.Writes || result.Payload is not { } after || context.Acceptor.Bytes + _reservedBytes < BytesMax)
+        var bytes = context.Acceptor.Bytes + _reservedBytes;
+        if (bytes < BytesMax)
+        {
+            _lowestFullBytes = long.MaxValue;
+            return false;
+        }
+        if (!result.Writes || result.Payload is not { } after)
         {
             return false;
         }
         // The reserve begins at the lowest size of the full store, because that can be far above a lowered limit.
-        var bytes = context.Acceptor.Bytes + _reservedBytes;
         _lowestFullBytes = Math.Clamp(_lowestFullBytes, BytesMax, bytes);
         if (result.IsLock && bytes - _lowestFullBytes < LockReserveBytes)
         {

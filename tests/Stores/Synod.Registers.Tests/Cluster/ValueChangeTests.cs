@@ -29,6 +29,21 @@ public sealed class ValueChangeTests
         Assert.Equal(ValueStatus.Done, Send("value0", new(ValueOperation.Delete)).Status);
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_store_that_was_full_at_a_smaller_size_has_the_reserve_again()
+    {
+        Send("first", Put, bytes: 2000);
+        _cluster[1].BytesMax = 1000;
+        Assert.Equal(RegisterFailure.NoMemory, Send("new", Put).Failure);
+        _cluster[1].BytesMax = 1 << 30;
+        Assert.All(Enumerable.Range(0, 30), i => Assert.Null(Send($"value{i}", Put, bytes: 100_000).Failure));
+
+        _cluster[1].BytesMax = 1000;
+
+        Assert.Equal(ValueStatus.Done, Send("lock", Take).Status);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
