@@ -12,7 +12,7 @@ internal static class FuzzTargets
         new ZooKeeperTarget(),
         new PickleTarget(), new FileStorageTarget(), new BoltTarget(), new BackupTarget(), new ZooKeeperFilesTarget(),
         new LinkTarget(), new LogTarget(), new RegistersTarget(), new ChunksTarget(), new PaxosCodecTarget(),
-        new SharesTarget(isVoter: true), new SharesTarget(isVoter: false),
+        new SharesTarget(isVoter: true), new SharesTarget(isVoter: false), new RegisterCallsTarget(),
     ];
 
     public static FuzzTarget? Find(string name) => All.FirstOrDefault(target => target.Name == name);
