@@ -14,7 +14,8 @@ public interface IRegisters
 {
     /// <summary>
     /// Locks that need no leader. They are separate from <see cref="SynodNode.Locks"/>, and waiting instances get them
-    /// in no fixed order. <see cref="KeyTransaction.IfHeld"/> does not accept them.
+    /// in no fixed order. <see cref="KeyTransaction.IfHeld"/> does not accept them, and
+    /// <see cref="ILocks.TryAcquireAsync"/> takes a free lock even if other callers wait for it.
     /// </summary>
     ILocks Locks { get; }
 

@@ -33,6 +33,46 @@ public sealed class RegisterLifeTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "Slow")]
+    public async Task A_first_instance_with_registers_stops_no_backup_of_the_others_and_can_be_rolled_back()
+    {
+        Action<SynodNodeOptions>? version = null;
+        await using var cluster = await SynodTestCluster.StartAsync(3, options => version?.Invoke(options));
+        version = Patiently;
+        await cluster.RestartAsync(0);
+        await HealthAsync(cluster.Nodes[0], HealthStatus.Degraded);
+
+        Assert.Single((await cluster.Nodes[1].BackupAsync(Stream.Null)).Stores);
+
+        version = null;
+        await cluster.RestartAsync(0);
+        await Task.WhenAll(cluster.Nodes.Select(node => HealthAsync(node, HealthStatus.Healthy)));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task They_begin_when_the_last_old_voter_stops_and_survive_its_return()
+    {
+        Action<SynodNodeOptions>? version = null;
+        await using var cluster = await SynodTestCluster.StartAsync(3, options => version?.Invoke(options));
+        version = Patiently;
+        await cluster.RestartAsync(0);
+        await cluster.RestartAsync(1);
+        await cluster.StopAsync(2);
+        Assert.Equal(1, await AddOneAsync(cluster.Nodes[0].Registers, "count"));
+
+        version = null;
+        await cluster.RestartAsync(2);
+        await cluster.RestartAsync(1);
+        version = Patiently;
+        await cluster.RestartAsync(1);
+        await cluster.RestartAsync(2);
+        await cluster.StopAsync(0);
+
+        Assert.Equal(2, await AddOneAsync(cluster.Nodes[2].Registers, "count"));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_node_that_stops_releases_its_locks_and_ends_its_waiters()
     {
         await using var cluster = await SynodTestCluster.StartAsync(3, Patiently);

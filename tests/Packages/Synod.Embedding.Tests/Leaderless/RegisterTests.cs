@@ -97,6 +97,29 @@ public sealed class RegisterTests(RegisterCluster shared) : IClassFixture<Regist
     }
 
     [Fact]
+    public async Task A_caller_that_passes_on_no_ambient_state_does_not_get_that_of_another_caller()
+    {
+        var caller = new AsyncLocal<string> { Value = "ann" };
+        SynchronizationContext.SetSynchronizationContext(null); // Otherwise the calls begin in any order.
+        var first = _one.UpdateAsync("tenant", _ => $"{caller.Value}");
+        Task<StoredValue> second;
+        using (ExecutionContext.SuppressFlow())
+        {
+            second = _one.UpdateAsync("tenant", _ => $"{caller.Value}");
+        }
+
+        Assert.Equal("ann/", $"{await first}/{await second}");
+    }
+
+    [Fact]
+    public async Task A_function_can_wait_for_an_update_of_its_own_key()
+    {
+        var inner = new Lazy<long>(() => RegisterCluster.AddOneAsync(_one, "nested").GetAwaiter().GetResult());
+
+        Assert.Equal(11, await _one.UpdateAsync("nested", n => n + (10 * inner.Value), CounterJson.Default.Int64));
+    }
+
+    [Fact]
     public async Task Wrong_arguments_change_nothing()
     {
         var version = (await _one.PutAsync("limits", new byte[1 << 20])).EnsureDone().Revision;

@@ -68,7 +68,8 @@ internal sealed class PendingUpdate(UpdateFunction function, TimeSpan? timeToLiv
     {
         try
         {
-            Result = function(_input);
+            // The next function gets these bytes, and this one can reuse its buffer when it runs again.
+            Result = function(_input).ToArray();
             Error = null;
         }
 #pragma warning disable CA1031 // Its caller gets the exception.

@@ -61,13 +61,19 @@ internal sealed class RegisterLock(ValueCalls calls, ReadOnlyMemory<byte> key, T
         return ValueAnswer.Of(RegisterFailure.NoQuorum);
     }
 
-    /// <summary>Asks until the lock is free. Behind a long holder it only reads, which needs no disk.</summary>
+    /// <summary>
+    /// Asks until the lock is free. Behind a long holder it only reads, which needs no disk but keeps no place in the
+    /// queue. So after each change of holders, it asks for twice as long as it has waited. Otherwise a holder that
+    /// takes the lock again at once would always win.
+    /// </summary>
     public async Task<ValueAnswer> TakeAsync(CancellationToken cancellation)
     {
         var id = _host.NextRandom();
         var pause = PauseMin;
         var roundTrip = TimeSpan.Zero;
         var holder = 0UL;
+        var began = _host.Time.GetTimestamp();
+        var asksUntil = TimeSpan.Zero;
         while (true)
         {
             var sent = _host.Time.GetTimestamp();
@@ -77,10 +83,19 @@ internal sealed class RegisterLock(ValueCalls calls, ReadOnlyMemory<byte> key, T
                 return answer;
             }
             roundTrip = _host.Time.GetElapsedTime(sent);
-            pause = answer.Version != holder ? PauseMin : pause < PauseMax ? 2 * pause : PauseMax;
-            holder = answer.Version;
+            var waited = _host.Time.GetElapsedTime(began);
+            if (answer.Version != holder)
+            {
+                holder = answer.Version;
+                pause = PauseMin;
+                asksUntil = waited + (2 * waited);
+            }
+            else if (pause < PauseMax)
+            {
+                pause *= 2;
+            }
             await Task.Delay(pause, _host.Time, cancellation);
-            if (pause == PauseMax)
+            if (pause == PauseMax && waited > asksUntil)
             {
                 await WaitWhileHeldAsync(holder, cancellation);
             }

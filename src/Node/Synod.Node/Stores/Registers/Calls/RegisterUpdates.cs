@@ -37,7 +37,11 @@ internal sealed class RegisterUpdates(ValueCalls calls)
         }
         if (isFirst)
         {
-            _ = ServeAsync(key);
+            // The batch serves other callers too, so it must not keep the ambient state of this one.
+            using (ExecutionContext.SuppressFlow())
+            {
+                _ = ServeAsync(key);
+            }
         }
         using (cancellation.Register(() => update.End.TrySetCanceled(cancellation)))
         {

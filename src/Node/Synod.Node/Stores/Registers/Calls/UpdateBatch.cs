@@ -91,6 +91,9 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
                 _known = answer with { Value = last.Result };
                 chain.ForEach(static update => update.Confirm());
                 break;
+            case ValueStatus.Conflict when isSlow && !isShared && !IsOverdue(last):
+                await Task.Delay(BackOffOf(last), _time);
+                break;
             case ValueStatus.Conflict or ValueStatus.OutOfTurn:
                 _known = answer.Status == ValueStatus.Conflict ? answer : known;
                 Fail(_updates.FindAll(IsOverdue), new ValueAnswer(ValueStatus.Conflict));
@@ -188,6 +191,14 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
     {
         _obstacle = answer.Failure == RegisterFailure.Unknown ? ValueAnswer.Of(RegisterFailure.NoQuorum) : answer;
         updates.ForEach(update => update.End.TrySetResult(answer));
+    }
+
+    /// <summary>Otherwise each write would make all slow functions of its key run again, and fill the pool.</summary>
+    private TimeSpan BackOffOf(PendingUpdate update)
+    {
+        var waited = _time.GetElapsedTime(update.Began);
+        var ticksMax = Math.Min(waited.Ticks, (calls.Host.RequestTimeout - waited).Ticks);
+        return TimeSpan.FromTicks((long)(calls.Host.NextRandom() % (ulong)Math.Max(1, ticksMax)));
     }
 
     private bool IsOverdue(PendingUpdate update) => _time.GetElapsedTime(update.Began) >= calls.Host.RequestTimeout;

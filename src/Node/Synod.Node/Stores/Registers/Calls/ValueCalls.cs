@@ -47,16 +47,19 @@ internal sealed class ValueCalls(ICallHost host)
     {
         var began = host.Time.GetTimestamp();
         var patience = isRepeatable ? FirstPatience : host.RequestTimeout + Grace;
+        var wasUnknown = false;
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
             var sent = host.Time.GetTimestamp();
             var answer = await AttemptAsync(key, change, patience, cancellation);
+            wasUnknown |= answer.Failure == RegisterFailure.Unknown;
             var mayRepeat = answer.Failure is RegisterFailure.NotServing or RegisterFailure.NoQuorum
                 or RegisterFailure.TooManyRequests || (answer.Failure == RegisterFailure.Unknown && isRepeatable);
             if (!mayRepeat || _isClosed || host.Time.GetElapsedTime(began) + RetryAfter >= host.RequestTimeout)
             {
-                return answer;
+                // A repetition that fails says nothing about an earlier attempt.
+                return wasUnknown && answer.Failure is not null ? ValueAnswer.Of(RegisterFailure.Unknown) : answer;
             }
             if (isRepeatable && host.Time.GetElapsedTime(sent) > patience / 2)
             {

@@ -1,0 +1,115 @@
+using Synod.Node.Stores.Registers.Calls;
+using Synod.Registers.Requests;
+using Synod.Registers.Values;
+
+namespace Synod.Embedding.Tests.Leaderless;
+
+/// <summary>Updates and locks in an exact order of events.</summary>
+[Trait("Category", "Slow")]
+public sealed class RegisterCallTests
+{
+    private readonly SteppedHost _host = new();
+    private readonly ValueCalls _calls;
+    private readonly RegisterUpdates _updates;
+
+    public RegisterCallTests()
+    {
+        _calls = new ValueCalls(_host);
+        _updates = new RegisterUpdates(_calls);
+    }
+
+    [Fact]
+    public void A_function_that_reuses_its_buffer_makes_no_other_update_lose_a_write() => _host.Run(async () =>
+    {
+        var buffer = new byte[1];
+        var first = UpdateAsync(value =>
+        {
+            AddOne(value).CopyTo(buffer);
+            return buffer;
+        });
+        Task? rival = null;
+        var second = UpdateAsync(value =>
+        {
+            rival ??= PutAsync("a"u8);
+            return AddOne(value);
+        });
+
+        await PutAsync("x"u8); // Both puts come between the read and the write of the updates.
+
+        Assert.Equal("b"u8.ToArray(), (await first).Value.ToArray());
+        Assert.Equal("c"u8.ToArray(), (await second).Value.ToArray());
+    });
+
+    [Fact]
+    public void Slow_updates_of_one_key_do_not_use_up_their_time_with_repetitions() => _host.Run(async () =>
+    {
+        var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => UpdateAsync(SlowlyAddOne)));
+
+        Assert.Equal(60, answers.Count(answer => answer.Status == ValueStatus.Done));
+        Assert.Equal(Enumerable.Range(1, 60), answers.Select(answer => (int)answer.Value.Span[0]).Order());
+    });
+
+    [Theory]
+    [InlineData(20)]
+    [InlineData(1000)]
+    [InlineData(20_000)]
+    public void A_holder_that_takes_its_lock_again_at_once_starves_no_waiter(int holdsMs) => _host.Run(async () =>
+    {
+        var holder = await LockAsync();
+        var waiter = LockAsync();
+        await _host.DelayAsync(holdsMs);
+
+        for (var turn = 0; turn < 3 && !waiter.IsCompleted; turn++)
+        {
+            await holder.ReleaseAsync();
+            holder = await await Task.WhenAny(LockAsync(), waiter);
+            await _host.DelayAsync(holdsMs);
+        }
+
+        Assert.True(waiter.IsCompleted);
+    });
+
+    [Fact]
+    public void A_waiter_behind_a_lasting_holder_stops_writing() => _host.Run(async () =>
+    {
+        await LockAsync();
+        var waiter = LockAsync();
+        await _host.DelayAsync(1000);
+        var before = _host.Changes;
+
+        await _host.DelayAsync(10_000);
+
+        Assert.Equal(before, _host.Changes);
+        Assert.False(waiter.IsCompleted);
+    });
+
+    [Fact]
+    public void A_request_for_a_lock_stays_unknown_when_its_repetitions_are_not_done() => _host.Run(async () =>
+    {
+        var requests = 0;
+        _host.Failure = () => ++requests == 1 ? RegisterFailure.Unknown : RegisterFailure.NoQuorum;
+
+        var (_, answer) = await NewLocks().TakeAsync("key", waits: false, default);
+
+        Assert.Equal(RegisterFailure.Unknown, answer.Failure);
+    });
+
+    private static ReadOnlyMemory<byte> AddOne(ReadOnlyMemory<byte>? value) =>
+        new[] { (byte)((value?.Span[0] ?? 0) + 1) };
+
+    private ReadOnlyMemory<byte> SlowlyAddOne(ReadOnlyMemory<byte>? value)
+    {
+        _host.Compute(milliseconds: 20);
+        return AddOne(value);
+    }
+
+    private Task<ValueAnswer> UpdateAsync(UpdateFunction function) =>
+        _updates.UpdateAsync("key", function, null, default);
+
+    private Task<ValueAnswer> PutAsync(ReadOnlySpan<byte> value) =>
+        _calls.ChangeAsync("key"u8.ToArray(), new(ValueOperation.Put), value.ToArray(), default);
+
+    private RegisterLocks NewLocks() => new(_calls, TimeSpan.FromHours(1));
+
+    private async Task<RegisterLock> LockAsync() => (await NewLocks().TakeAsync("key", waits: true, default)).Held!;
+}
