@@ -49,6 +49,34 @@ public sealed class RegisterCallTests
         Assert.Equal(Enumerable.Range(1, 60), answers.Select(answer => (int)answer.Value.Span[0]).Order());
     });
 
+    [Fact]
+    public void A_write_without_an_answer_stops_no_later_update_of_its_key() => _host.Run(async () =>
+    {
+        var unanswered = UpdateAsync(AddOne);
+        _host.Latency = TimeSpan.FromHours(1);
+        await _host.DelayAsync(10);
+        _host.Latency = TimeSpan.FromMilliseconds(1);
+
+        Assert.Equal(ValueStatus.Done, (await UpdateAsync(AddOne)).Status);
+
+        Assert.False(unanswered.IsCompleted);
+        Assert.Equal(RegisterFailure.Unknown, (await unanswered).Failure);
+    });
+
+    [Fact]
+    public void A_slow_cluster_keeps_up_with_a_stream_of_updates() => _host.Run(async () =>
+    {
+        _host.Latency = TimeSpan.FromMilliseconds(400);
+        List<Task<ValueAnswer>> updates = [];
+        while (updates.Count < 200)
+        {
+            updates.Add(UpdateAsync(AddOne));
+            await _host.DelayAsync(100);
+        }
+
+        Assert.All(await Task.WhenAll(updates), answer => Assert.Equal(ValueStatus.Done, answer.Status));
+    });
+
     [Theory]
     [InlineData(20)]
     [InlineData(1000)]

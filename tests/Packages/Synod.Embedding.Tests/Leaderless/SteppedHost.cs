@@ -21,6 +21,8 @@ internal sealed class SteppedHost : TimeProvider, ICallHost, IRegisterNode, ILoc
 
     public int Changes { get; private set; }
 
+    public TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(1);
+
     /// <summary>Decides how the next request fails.</summary>
     public Func<RegisterFailure?> Failure { get; set; } = static () => null;
 
@@ -62,7 +64,7 @@ internal sealed class SteppedHost : TimeProvider, ICallHost, IRegisterNode, ILoc
         return end.Task;
     }
 
-    public void Submit(RegisterRequest request) => After(TimeSpan.FromMilliseconds(1), () =>
+    public void Submit(RegisterRequest request) => After(Latency, () =>
     {
         // The caller continues by way of the thread pool, and no simulated time may pass meanwhile.
         _posted = new TaskCompletionSource();

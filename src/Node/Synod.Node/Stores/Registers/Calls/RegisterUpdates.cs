@@ -12,6 +12,10 @@ internal sealed class RegisterUpdates(ValueCalls calls)
 {
     private const int WaitingPerKeyMax = 65_536;
 
+    /// <summary>The last step prolongs it. Otherwise a slow cluster would get ever more competing batches.</summary>
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(10);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Queue<PendingUpdate>> _waiting = new(StringComparer.Ordinal);
 
@@ -51,10 +55,45 @@ internal sealed class RegisterUpdates(ValueCalls calls)
 
     private async Task ServeAsync(string key)
     {
-        var batch = new UpdateBatch(calls, Encoding.UTF8.GetBytes(key), isShared: true);
+        var bytes = Encoding.UTF8.GetBytes(key);
+        var batch = new UpdateBatch(calls, bytes, isShared: true);
+        var patience = StalledAfter;
         while (TryFill(key, batch))
         {
-            await batch.StepAsync();
+            var began = calls.Host.Time.GetTimestamp();
+            var step = batch.StepAsync();
+            await WaitUnlessStalledAsync(key, step, patience);
+            var took = calls.Host.Time.GetElapsedTime(began);
+            patience = StalledAfter + (2 * (took < patience ? took : patience));
+            if (!step.IsCompleted)
+            {
+                // Otherwise a write to a frozen voter would stop all later updates until its time limit.
+                _ = batch.FinishAsync(step);
+                batch = new UpdateBatch(calls, bytes, isShared: true);
+            }
+        }
+    }
+
+    private async Task WaitUnlessStalledAsync(string key, Task step, TimeSpan patience)
+    {
+        do
+        {
+            await step.WaitAsync(patience, calls.Host.Time).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            patience = CheckEvery;
+        }
+        while (!step.IsCompleted && !HasWaiting(key));
+        if (step.IsFaulted)
+        {
+            await step;
+        }
+    }
+
+    private bool HasWaiting(string key)
+    {
+        lock (_gate)
+        {
+            return _waiting[key].Count > 0;
         }
     }
 

@@ -68,6 +68,16 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
         _updates.RemoveAll(static update => update.End.Task.IsCompleted);
     }
 
+    /// <summary>Waits for a running step or function, and then ends the remaining updates.</summary>
+    public async Task FinishAsync(Task running)
+    {
+        await running;
+        while (!IsEmpty)
+        {
+            await StepAsync();
+        }
+    }
+
     private async Task WriteAsync(ValueAnswer known)
     {
         var began = _time.GetTimestamp();
@@ -164,17 +174,9 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
     private void Separate(PendingUpdate update, Task run)
     {
         _updates.Remove(update);
-        _ = new UpdateBatch(calls, key, isShared: false).FinishAsync(update, run);
-    }
-
-    private async Task FinishAsync(PendingUpdate update, Task run)
-    {
-        await run;
-        _updates.Add(update);
-        while (!IsEmpty)
-        {
-            await StepAsync();
-        }
+        var alone = new UpdateBatch(calls, key, isShared: false);
+        alone._updates.Add(update);
+        _ = alone.FinishAsync(run);
     }
 
     private async Task<ValueAnswer> SendAsync(Func<Task<ValueAnswer>> send)
