@@ -77,6 +77,21 @@ public sealed class RegisterCallTests
         Assert.All(await Task.WhenAll(updates), answer => Assert.Equal(ValueStatus.Done, answer.Status));
     });
 
+    [Fact]
+    public void An_update_inherits_the_place_of_one_that_has_given_up() => _host.Run(async () =>
+    {
+        using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(2), _host);
+        var first = _updates.UpdateAsync("key", AddOne, null, impatient.Token);
+        await PutAsync("a"u8);
+        await _host.DelayAsync(5);
+        Assert.True(first.IsCanceled);
+        Assert.Equal(2, _host.Changes);
+
+        await UpdateAsync(AddOne);
+
+        Assert.Equal(3, _host.Changes);
+    });
+
     [Theory]
     [InlineData(20)]
     [InlineData(1000)]

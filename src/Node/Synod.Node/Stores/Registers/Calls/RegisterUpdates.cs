@@ -16,6 +16,8 @@ internal sealed class RegisterUpdates(ValueCalls calls)
     private static readonly TimeSpan StalledAfter = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>All batches use it. Otherwise each would wait behind the place of one that has given up.</summary>
+    private readonly ulong _contender = calls.Host.NextRandom();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Queue<PendingUpdate>> _waiting = new(StringComparer.Ordinal);
 
@@ -56,7 +58,7 @@ internal sealed class RegisterUpdates(ValueCalls calls)
     private async Task ServeAsync(string key)
     {
         var bytes = Encoding.UTF8.GetBytes(key);
-        var batch = new UpdateBatch(calls, bytes, isShared: true);
+        var batch = new UpdateBatch(calls, bytes, _contender, isShared: true);
         var patience = StalledAfter;
         while (TryFill(key, batch))
         {
@@ -69,7 +71,7 @@ internal sealed class RegisterUpdates(ValueCalls calls)
             {
                 // Otherwise a write to a frozen voter would stop all later updates until its time limit.
                 _ = batch.FinishAsync(step);
-                batch = new UpdateBatch(calls, bytes, isShared: true);
+                batch = new UpdateBatch(calls, bytes, _contender, isShared: true);
             }
         }
     }

@@ -10,8 +10,9 @@ namespace Synod.Node.Stores.Registers.Calls;
 /// </summary>
 /// <param name="calls">The registers.</param>
 /// <param name="key">The key.</param>
+/// <param name="contender">Names its place among the contenders.</param>
 /// <param name="isShared">Whether other updates can join, so that a slow function must leave.</param>
-internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bool isShared)
+internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, ulong contender, bool isShared)
 {
     private const int UpdatesMax = 256;
 
@@ -22,7 +23,6 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
     private static readonly TimeSpan ComputeMax = 3 * SlowAfter;
 
     private readonly TimeProvider _time = calls.Host.Time;
-    private readonly ulong _id = calls.Host.NextRandom();
     private readonly List<PendingUpdate> _updates = [];
     private ValueAnswer? _known;
     private TimeSpan _roundTrip;
@@ -92,7 +92,7 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
         {
             ExpectedVersion = known.Version,
             TimeToLive = chain.FindLast(static update => update is { Writes: true, TimeToLive: not null })?.TimeToLive,
-            Contender = new Contender(_id, isSlow ? TimeSpan.Zero : ComputeMax + (2 * _roundTrip)),
+            Contender = new Contender(contender, isSlow ? TimeSpan.Zero : ComputeMax + (2 * _roundTrip)),
         };
         var answer = await SendAsync(() => calls.ChangeAsync(key, change, last.Result, CancellationToken.None));
         switch (answer.Status)
@@ -174,7 +174,7 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, bo
     private void Separate(PendingUpdate update, Task run)
     {
         _updates.Remove(update);
-        var alone = new UpdateBatch(calls, key, isShared: false);
+        var alone = new UpdateBatch(calls, key, calls.Host.NextRandom(), isShared: false);
         alone._updates.Add(update);
         _ = alone.FinishAsync(run);
     }
