@@ -103,7 +103,7 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
 
     private void AwaitTick()
     {
-        Thread.Sleep(LockGuard.Tick);
+        Thread.Sleep(LockGuard.Tick); // It polls, because .NET has no event for the end of an adopted process.
         var children = ProcessTree.Collect(_guard);
         _guardExitCode ??= children.ExitCode;
         _inherited.RemoveAll(static process => !Signals.Exists(process)); // The command can get such an id.

@@ -92,7 +92,7 @@ internal sealed class LockGuard(GuardStart start)
             {
                 Array.ForEach(_signals.Take(), passed => Signals.Send(command, passed));
             }
-            Thread.Sleep(Tick);
+            Thread.Sleep(Tick); // A blocking wait for a child would miss the end of the lease.
         }
     }
 
