@@ -54,6 +54,17 @@ public sealed class PartialFaultTests
     public void The_majority_serves_when_the_line_of_its_leader_is_too_slow_for_the_writes() => Run(
         new(Victim.Leader, Place.AllLinks, Manner.Crawls, Traffic.LongWrites, Stage.Steady) { KibPerSecond = 64 });
 
+    /// <summary>The writes need 256 KiB/s, so the backlog grows slowly, and the probes still arrive.</summary>
+    [Theory]
+    [InlineData(208)]
+    [InlineData(224)]
+    [InlineData(240)]
+    public void A_leader_whose_line_is_just_too_slow_steps_aside(int kibPerSecond)
+    {
+        const ulong Seed = 554205305440;
+        Run(new PartialFaultWorld(Seed, null).Combination with { KibPerSecond = kibPerSecond }, Seed);
+    }
+
     /// <summary>In these seeds each step ends within two seconds, but the writes would need more than ten.</summary>
     [Theory]
     [InlineData(17)]

@@ -68,6 +68,9 @@ internal sealed record MemberVerdict(
 
     public bool Carries(NodeId from, NodeId to) => from == to || Of(to)?.From(from) == LinkResult.Proved;
 
+    public bool CarriesQuickly(NodeId from, NodeId to) =>
+        Carries(from, to) && Of(to)?.Links.Any(link => link.From == from && link.IsSlow) != true;
+
     /// <summary>
     /// Whether a member could be part of a majority if it had a vote. A store counts only if the voters have proved it
     /// themselves. Otherwise one broken store would prevent the replacement of a member in all others.
@@ -119,9 +122,6 @@ internal sealed record MemberVerdict(
 
         int MissingFrom(NodeId sender) => linked.Count(receiver => !carries(sender, receiver));
     }
-
-    private bool CarriesQuickly(NodeId from, NodeId to) =>
-        Carries(from, to) && Of(to)?.Links.Any(link => link.From == from && link.IsSlow) != true;
 
     private CopyProof? CopyOf(NodeId member, StoreName store) => Of(member)?.Of(store);
 

@@ -20,17 +20,36 @@ internal enum Handicap
 /// <param name="store">Its number.</param>
 internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> voters, uint store)
 {
+    private Pace? _needed;
+
+    /// <summary>How soon the probes of a link must arrive.</summary>
+    private enum Pace
+    {
+        Any,
+        Proved,
+        Quick,
+    }
+
+    /// <summary>
+    /// A backlog that grows slowly lets probes pass for a long time. So while writes wait, a voter must be as quick as
+    /// a spare, if any voter is.
+    /// </summary>
+    private Pace Needed => _needed ??=
+        verdict is { Waiting.Count: > 0 } && voters.Any(voter => ReachesMajority(voter, Pace.Quick))
+            ? Pace.Quick
+            : Pace.Proved;
+
     /// <summary>The voter with the highest result is the wanted leader.</summary>
     public (bool Serves, int Rank) Of(NodeId member, Standing standing) => (Serves(member), standing.Rank);
 
     /// <summary>Whether a member has proved the way of a write to a majority.</summary>
-    public bool Serves(NodeId member) => ReachesMajority(member, allowsBacklog: false);
+    public bool Serves(NodeId member) => ReachesMajority(member, Needed);
 
     /// <summary>A missing proof is no handicap unless another voter has that proof.</summary>
     public Handicap HandicapOf(NodeId member) =>
         !voters.Contains(member) || CopyOf(member) is not { Runs: true } || Serves(member) || !voters.Any(Serves)
             ? Handicap.None
-        : !ReachesMajority(member, allowsBacklog: true) ? Handicap.Fault
+        : !ReachesMajority(member, Pace.Any) ? Handicap.Fault
         : verdict!.Waiting.Count > 0 ? Handicap.Backlog
         : Handicap.None;
 
@@ -42,38 +61,42 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
 
     /// <summary>Whether a member lacks the handicap of the leader.</summary>
     public bool CanRelieve(NodeId member, NodeId leader) => Serves(member)
-        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, allowsBacklog: false), .. UnheardBy(leader)]));
+        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, Needed), .. UnheardBy(leader)]));
 
     /// <summary>Whether a member has caught up, and reaches all that a working leader reaches.</summary>
     public bool CanReplace(NodeId member, NodeId leader) =>
         Serves(member) && CopyOf(member) is { Works: true, IsDiskFull: false }
-        && ReachesAll(member, PartnersOf(leader, allowsBacklog: false));
+        && ReachesAll(member, PartnersOf(leader, Needed));
 
     /// <summary>Catching up does not count, because no follower of a faulty leader can prove it.</summary>
     public bool HasOwnSteps(NodeId member) => CopyOf(member) is { Runs: true, Missing: null or ProofStep.CatchUp };
 
     /// <summary>Lines that are narrow without a load carry no backlog better, and may not end an election.</summary>
     public bool HasWideLinesBeside(NodeId member) => voters.Any(other => other != member && HasOwnSteps(other)
-        && PartnersOf(other, allowsBacklog: false).Count(each => IsWide(other, each) && IsWide(each, other))
+        && PartnersOf(other, Needed).Count(each => IsWide(other, each) && IsWide(each, other))
             > voters.Count / 2);
 
     private bool IsWide(NodeId from, NodeId to) =>
         !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);
 
     private IEnumerable<NodeId> UnheardBy(NodeId leader) =>
-        voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !verdict.Carries(voter, leader));
+        voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !Carries(voter, leader, Needed));
 
     private bool ReachesAll(NodeId member, IEnumerable<NodeId> others) =>
-        !others.Except(PartnersOf(member, allowsBacklog: false)).Any();
+        !others.Except(PartnersOf(member, Needed)).Any();
 
-    private bool ReachesMajority(NodeId member, bool allowsBacklog) =>
-        HasOwnSteps(member) && PartnersOf(member, allowsBacklog).Count() > voters.Count / 2;
+    private bool ReachesMajority(NodeId member, Pace pace) =>
+        HasOwnSteps(member) && PartnersOf(member, pace).Count() > voters.Count / 2;
 
-    private IEnumerable<NodeId> PartnersOf(NodeId member, bool allowsBacklog) => voters.Where(
-        voter => HasOwnSteps(voter) && Carries(member, voter, allowsBacklog) && Carries(voter, member, allowsBacklog));
+    private IEnumerable<NodeId> PartnersOf(NodeId member, Pace pace) => voters.Where(
+        voter => HasOwnSteps(voter) && Carries(member, voter, pace) && Carries(voter, member, pace));
 
-    private bool Carries(NodeId from, NodeId to, bool allowsBacklog) =>
-        verdict!.Carries(from, to) || (allowsBacklog && verdict.Of(to)?.From(from) == LinkResult.Backlog);
+    private bool Carries(NodeId from, NodeId to, Pace pace) => pace switch
+    {
+        Pace.Quick => verdict!.CarriesQuickly(from, to),
+        Pace.Proved => verdict!.Carries(from, to),
+        _ => verdict!.Carries(from, to) || verdict.Of(to)?.From(from) == LinkResult.Backlog,
+    };
 
     private CopyProof? CopyOf(NodeId member) => verdict?.Of(member)?.Copies.FirstOrDefault(copy => copy.Store == store);
 }
