@@ -34,17 +34,48 @@ public sealed class LockRuleTests
                 from offset in new[] { 0, 0, wrongHours }
                 let summer = day % 100 / 50
                 select DateTimeOffset.UnixEpoch.AddHours((24 * day) + offset - summer + (random.NextDouble() / 2));
-            List<DateTimeOffset> runs = [];
-            foreach (var call in calls.Order())
-            {
-                if (runs.Count == 0 || LastRun.IsDue(runs[^1], call, TimeSpan.FromHours(24)))
-                {
-                    runs.Add(call);
-                }
-            }
+            var runs = DailyRunsOf(calls);
+
             Assert.Equal(
                 Enumerable.Range(0, Days),
                 runs.Select(static run => (int)Math.Round((run - DateTimeOffset.UnixEpoch).TotalDays)).Take(Days));
         }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(60)]
+    [InlineData(6 * 60)]
+    public void A_more_frequent_line_keeps_the_period(int minutes)
+    {
+        const int Days = 10;
+        var random = new Random(1);
+        var calls =
+            from line in Enumerable.Range(0, Days * 24 * 60 / minutes)
+            from machine in Enumerable.Range(0, 3)
+            select DateTimeOffset.UnixEpoch.AddMinutes(line * minutes).AddSeconds(random.Next(10));
+
+        Assert.Equal(
+            Enumerable.Range(0, Days).Select(static day => DateTimeOffset.UnixEpoch.AddDays(day)),
+            DailyRunsOf(calls).Select(static run => run.AddSeconds(-run.Second)));
+    }
+
+    private static List<DateTimeOffset> DailyRunsOf(IEnumerable<DateTimeOffset> calls)
+    {
+        List<DateTimeOffset> runs = [];
+        DateTimeOffset? skipped = null;
+        foreach (var call in calls.Order())
+        {
+            if (runs.Count == 0 || LastRun.IsDue(runs[^1], skipped, call, TimeSpan.FromHours(24)))
+            {
+                runs.Add(call);
+            }
+            else
+            {
+                skipped = call;
+            }
+        }
+
+        return runs;
     }
 }

@@ -47,8 +47,8 @@ internal static class LockCommand
         var noWait = new Option<bool>("--no-wait") { Description = "Exit with 75 if another client holds the lock." };
         var oncePer = new Option<string>("--once-per")
         {
-            Description = "The period of the schedule, such as 24h. A call does nothing if it comes within three "
-                + "quarters of that time after the last call that ran, even if that run has failed.",
+            Description = "Run once in this period, such as 24h. The call that is nearest to its end runs, and the "
+                + "others do nothing, even if the last run has failed.",
             HelpName = "time",
         };
         var timeToLive = new Option<string>("--ttl")

@@ -14,16 +14,26 @@ namespace Synod.Server.Locking;
 internal sealed class LastRun(
     SynodClient client, string name, TimeSpan period, DateTimeOffset calledAt, long calledStamp)
 {
-    /// <summary>The rest of the period allows for late starts and for a day of 23 hours.</summary>
-    private const double GapPart = 0.75;
+    /// <summary>The part of the period that allows for late starts and for a day of 23 hours.</summary>
+    private const double EarlyPartMax = 0.25;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>It is not below <c>NAME/</c>, because etcd's clients wait for every key there.</summary>
     private string Key => name + ".last-run";
 
-    public static bool IsDue(DateTimeOffset last, DateTimeOffset call, TimeSpan period) =>
-        call - last >= period * GapPart;
+    private string SkipKey => name + ".last-skip";
+
+    /// <summary>
+    /// The call that is nearest to the end of the period runs. The time since the last skipped call shows how soon a
+    /// further one will come.
+    /// </summary>
+    public static bool IsDue(DateTimeOffset last, DateTimeOffset? skipped, DateTimeOffset call, TimeSpan period)
+    {
+        var early = last + period - call;
+        var isNextCallNearer = skipped is { } before && (call - before).Duration() < 2 * early;
+        return early <= period * EarlyPartMax && !isNextCallNearer;
+    }
 
     public static async Task<LastRun> OpenAsync(
         SynodClient client, string name, TimeSpan period, CancellationToken cancellation)
@@ -53,25 +63,33 @@ internal sealed class LastRun(
             return true;
         }
         // Such a record would otherwise stop the job silently.
-        if (!DateTimeOffset.TryParse(
-                entry.Value.ToString(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var last)
-            || last - calledAt > Stopwatch.GetElapsedTime(calledStamp) + period)
+        if (TimeOf(entry) is not { } last || last - calledAt > Stopwatch.GetElapsedTime(calledStamp) + period)
         {
             throw new UserErrorException(
                 $"the key {Key} holds no time in the past. Check the clocks of the members, and delete the key",
                 LockExit.Failed);
         }
-        return IsDue(last, calledAt, period);
+        var skipped = await client.Keys.GetAsync(SkipKey, cancellation).ConfigureAwait(false);
+        return IsDue(last, TimeOf(skipped), calledAt, period);
     }
+
+    public Task RecordSkipAsync() => RecordAsync(new KeyTransaction(), SkipKey);
 
     /// <summary>It repeats after a lost answer. Otherwise an election could record a run that never starts.</summary>
     /// <returns>False if the lock is lost.</returns>
-    public async Task<bool> ClaimAsync(IHeldLock held)
+    public Task<bool> ClaimAsync(IHeldLock held) => RecordAsync(new KeyTransaction().IfHeld(held), Key);
+
+    private static DateTimeOffset? TimeOf(KeyEntry? entry) => DateTimeOffset.TryParse(
+        entry?.Value.ToString(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        ? time
+        : null;
+
+    private async Task<bool> RecordAsync(KeyTransaction conditions, string key)
     {
-        var claim = new KeyTransaction().IfHeld(held).UseReserve(Key)
-            .Put(Key, calledAt.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)).ToRequest();
+        var record = conditions.UseReserve(key)
+            .Put(key, calledAt.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)).ToRequest();
         var answer = await client.Requests.ChangeRepeatedlyAsync(
-            (invoker, options) => new KV.KVClient(invoker).TxnAsync(claim, options), CancellationToken.None)
+            (invoker, options) => new KV.KVClient(invoker).TxnAsync(record, options), CancellationToken.None)
             .ConfigureAwait(false);
         return answer.Succeeded;
     }

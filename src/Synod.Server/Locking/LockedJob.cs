@@ -56,6 +56,7 @@ internal sealed class LockedJob(SynodClient client, LockOptions options, TextWri
             var held = await AcquireWhileDueAsync(signalled).ConfigureAwait(false);
             if (!await IsDueAsync(signalled).ConfigureAwait(false))
             {
+                await _lastRun!.RecordSkipAsync().ConfigureAwait(false);
                 return Skip(ExitCode.Ok, "this period has had its run. To repeat it, leave out --once-per");
             }
             signalled.ThrowIfCancellationRequested();

@@ -153,15 +153,16 @@ public sealed class LockCommandTests(ITestOutputHelper output) : IAsyncLifetime
     public Task Three_calls_run_once_in_a_period_also_if_the_run_is_long_and_fails() => ExpectAsync(
         """
         daily() { lock --once-per 24h job -- "$@"; }
-        last() { etcdctl --endpoints "$SYNOD_ENDPOINTS" put job.last-run $(date -u -d "$1" +%FT%TZ) >&2; }
+        last() { etcdctl --endpoints "$SYNOD_ENDPOINTS" put job.last-$1 $(date -u -d "$2" +%FT%TZ) >&2; }
         for machine in 1 2 3; do
           daily timeout 100 sh -c 'until [ $(wc -l <ends) = 2 ]; do sleep 0.1; done; exit 5' >>ends &
         done
         wait; cat ends; daily echo again; next
-        last '23 hours ago'; daily echo summer
-        last '3 days'; daily echo future
+        last run '23 hours ago'; daily echo early
+        last skip '23 hours ago'; daily echo summer
+        last run '3 days'; daily echo future
         """,
-        "exit 0\nexit 0\nexit 5\nexit 0\nalone\nsummer\nexit 0\nexit 125");
+        "exit 0\nexit 0\nexit 5\nexit 0\nalone\nexit 0\nsummer\nexit 0\nexit 125");
 
     [Fact]
     public async Task It_logs_in_over_TLS_and_keeps_the_password()
