@@ -1,7 +1,11 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans;
+using Orleans.Hosting;
 using Orleans.Runtime;
+using Orleans.Storage;
 using Synod.Client;
 
 namespace Synod.Orleans.Tests;
@@ -85,6 +89,30 @@ public sealed class QuotaTests : IAsyncLifetime
         Assert.True(await table.InsertRowAsync(silo, new TableVersion(1, "0")));
         await table.UpdateIAmAliveAsync(silo);
         await Assert.ThrowsAsync<OrleansException>(() => WriteAsync("cart"));
+    }
+
+    [Fact]
+    public async Task A_silo_starts_on_a_full_store_and_clears_a_grain()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(_cluster.Client);
+        builder.UseOrleans(static silo => silo
+            .UseSynodClustering().AddSynodGrainStorageAsDefault().UseSynodReminderService()
+            .ConfigureEndpoints(IPAddress.Loopback, TestPorts.Take(), TestPorts.Take()));
+        using var host = builder.Build();
+        var storage = host.Services.GetRequiredService<IGrainStorage>();
+        var grain = GrainId.Create("user", "ada");
+        var state = new GrainState<int>(36);
+        await storage.WriteStateAsync("age", grain, state);
+        await FillAsync();
+
+        await host.StartAsync();
+
+        await Assert.ThrowsAsync<OrleansException>(() => WriteAsync("cart"));
+        await storage.ClearStateAsync("age", grain, state);
+        await storage.ReadStateAsync("age", grain, state);
+        Assert.False(state.RecordExists);
+        await host.StopAsync();
     }
 
     [Fact]
