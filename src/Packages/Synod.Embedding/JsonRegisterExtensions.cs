@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Synod.Client;
 
@@ -7,6 +9,8 @@ namespace Synod;
 /// <summary>The calls of <see cref="IRegisters"/> for values that are stored as JSON. They use no reflection.</summary>
 public static class JsonRegisterExtensions
 {
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> s_strict = [];
+
     /// <summary>Like <see cref="IRegisters.GetAsync"/>.</summary>
     /// <exception cref="JsonException">The stored value does not have this type.</exception>
     public static async Task<Versioned<T>?> GetAsync<T>(
@@ -14,7 +18,7 @@ public static class JsonRegisterExtensions
     {
         ArgumentNullException.ThrowIfNull(registers);
         var found = await registers.GetAsync(key, cancellationToken).ConfigureAwait(false);
-        return found is null ? null : new Versioned<T>(Read(found.Value, type), found.Version);
+        return found is null ? null : new Versioned<T>(Read(key, found.Value, type), found.Version);
     }
 
     /// <summary>Like <see cref="IRegisters.PutAsync"/>.</summary>
@@ -39,7 +43,9 @@ public static class JsonRegisterExtensions
     /// Like <see cref="IRegisters.UpdateAsync"/>. If the key does not exist, the function gets the default of the type,
     /// such as null or 0. Each run gets an object of its own.
     /// </summary>
-    /// <exception cref="JsonException">The stored value does not have this type. Nothing has changed.</exception>
+    /// <exception cref="JsonException">
+    /// The stored value does not have this type, or has a property that the update would lose. Nothing has changed.
+    /// </exception>
     public static async Task<T> UpdateAsync<T>(
         this IRegisters registers, string key, Func<T?, T> update, JsonTypeInfo<T> type, TimeSpan? timeToLive = null,
         CancellationToken cancellationToken = default)
@@ -52,13 +58,45 @@ public static class JsonRegisterExtensions
 
         StoredValue Run(StoredValue? stored)
         {
-            result = update(stored is { } present ? Read(present, type) : default);
+            result = update(stored is { } present ? ReadWhole(key, present, type) : default);
             return Write(result, type);
         }
     }
 
-    private static T Read<T>(StoredValue value, JsonTypeInfo<T> type) =>
-        JsonSerializer.Deserialize(value.Bytes.Span, type)!;
+    private static T Read<T>(string key, StoredValue value, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(value.Bytes.Span, type)!;
+        }
+        catch (JsonException e)
+        {
+            throw Explain(e, $"The register {key} holds no {typeof(T).Name}: {e.Message}");
+        }
+    }
+
+    /// <summary>Otherwise an older version of an application would delete what a newer one has stored.</summary>
+    private static T ReadWhole<T>(string key, StoredValue value, JsonTypeInfo<T> type)
+    {
+        var result = Read(key, value, type);
+        var strict = s_strict.GetValue(type.Options, static options =>
+            new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow });
+        strict.MakeReadOnly();
+        try
+        {
+            JsonSerializer.Deserialize(value.Bytes.Span, strict.GetTypeInfo(typeof(T)));
+            return result;
+        }
+        catch (JsonException e)
+        {
+            throw Explain(e, $"The register {key} was not updated, because it would lose {e.Path}. To keep unknown "
+                + "properties, give their type a [JsonExtensionData]. To drop them, give it "
+                + "[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)].");
+        }
+    }
+
+    private static JsonException Explain(JsonException cause, string message) =>
+        new(message, cause.Path, cause.LineNumber, cause.BytePositionInLine, cause);
 
     private static StoredValue Write<T>(T value, JsonTypeInfo<T> type) =>
         JsonSerializer.SerializeToUtf8Bytes(value, type);

@@ -74,8 +74,8 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
 
     /// <summary>Values and locks without a leader.</summary>
     /// <exception cref="InvalidOperationException"><see cref="SynodNodeOptions.AddRegisters"/> is missing.</exception>
-    public IRegisters Registers => _registers
-        ?? throw new InvalidOperationException("The node has no registers; call AddRegisters() on its options.");
+    public IRegisters Registers => _registers ?? throw new InvalidOperationException(
+        "The node has no registers. Call AddSynodMember().AddRegisters(), or AddRegisters() on its options.");
 
     /// <summary>Lists, adds and removes members.</summary>
     public SynodMembers Members { get; }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Synod.Contracts;
 
 namespace Synod.DependencyInjection;
@@ -19,7 +18,6 @@ public sealed class SynodNodeBuilder
     public SynodNodeBuilder AddRegisters()
     {
         Services.Configure<SynodNodeOptions>(static options => options.AddRegisters());
-        Services.TryAddSingleton(static provider => provider.GetRequiredService<SynodNode>().Registers);
         return this;
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -57,6 +58,8 @@ public static class SynodNodeServiceCollectionExtensions
         });
         services.AddHostedService<NodeService>();
         services.AddSynodParts(static provider => provider.GetRequiredService<SynodNode>().Client);
+        // Without AddRegisters(), the node's error names that call. The container's error would not.
+        services.TryAddSingleton(static provider => provider.GetRequiredService<SynodNode>().Registers);
         services.AddHealthChecks().AddCheck<NodeHealthCheck>("synod");
     }
 }
