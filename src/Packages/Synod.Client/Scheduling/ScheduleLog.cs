@@ -19,7 +19,7 @@ internal static partial class ScheduleLog
     [LoggerMessage(104, LogLevel.Warning, "The run {Id} was interrupted, and is not repeated")]
     public static partial void RunInterrupted(this ILogger log, string id);
 
-    [LoggerMessage(105, LogLevel.Warning, "The run {Id} was missed, and {Count} before it")]
+    [LoggerMessage(105, LogLevel.Warning, "The run {Id} was missed. Missed runs in a row: {Count}")]
     public static partial void RunsMissed(this ILogger log, string id, int count);
 
     [LoggerMessage(106, LogLevel.Warning, "The run {Id} has lost its lock, and must end now")]

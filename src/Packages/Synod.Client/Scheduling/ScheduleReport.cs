@@ -43,7 +43,7 @@ internal sealed class ScheduleReport(Schedule schedule, ILogger log)
                 log.RunInterrupted(id);
                 break;
             case RunOutcome.Missed:
-                log.RunsMissed(id, outcome.Count - 1);
+                log.RunsMissed(id, outcome.Count);
                 break;
         }
     }
