@@ -177,6 +177,7 @@ public sealed record NodeHostOptions
         QuotaBytes = QuotaBytes,
         RequestBytesMax = RequestBytesMax,
         RefusesLongWrites = RefusesLongWrites,
+        RequiresUsers = Authentication.IsRequired,
         WatchProgressInterval = WatchProgressInterval,
         TurnsInline = TurnsInline,
         FurtherApis = ConnectionApis.Count + DedicatedHttpApis.Count,

@@ -39,7 +39,7 @@ internal static class ApplicationWording
         ("--peer-cert-file here", $"{nameof(SynodNodeOptions.CertificatesDirectory)} here"),
         ("another --name", $"another {nameof(SynodNodeOptions.Name)}"),
         ("--quota-backend-bytes", nameof(SynodNodeOptions.StoreBytesMax)),
-        ("; clear an alarm that a client raised with etcdctl alarm disarm", ""),
+        ("; clear an alarm that a client raised with synod alarm clear", ""),
         ("Run synod member add", "On a running member, call SynodNode.Members.AddAsync with"),
         ("run synod member add", "call SynodNode.Members.AddAsync on a running member"),
         ("the settings that this command prints", $"{nameof(SynodNodeOptions.Join)} = true"),

@@ -1,6 +1,7 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
+using Synod.Hosting.Security;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;
 
@@ -64,6 +65,7 @@ internal static class HostSettings
             ListenPeerUrl = listen,
             ClientTls = tls,
             PeerTls = tls,
+            Authentication = AuthenticationOf(options, hasCertificates: tls is not null),
             InitialCluster = members,
             ExpectsExistingCluster = DeploymentRules.OnlyJoins(options),
             Groups = options.StateMachines,
@@ -87,6 +89,24 @@ internal static class HostSettings
         return options.HeartbeatInterval is { } heartbeat
             ? host with { HeartbeatInterval = heartbeat, ElectionTimeout = 10 * heartbeat }
             : host;
+    }
+
+    private static AuthenticationOptions AuthenticationOf(SynodNodeOptions options, bool hasCertificates)
+    {
+        var password = string.IsNullOrEmpty(options.RootPassword) ? null : options.RootPassword.TrimEnd('\r', '\n');
+        if (password is not null && !options.RequireAuth)
+        {
+            throw new NodeStartException("RootPassword is set, but RequireAuth is not: set both, or neither");
+        }
+        if (password is null && options.RequireAuth && !hasCertificates)
+        {
+            throw new NodeStartException("RequireAuth: root cannot log in: set RootPassword or CertificatesDirectory");
+        }
+        if (password is not null && AuthenticationStart.ProblemOf(password) is { } problem)
+        {
+            throw new NodeStartException($"RootPassword: {problem}");
+        }
+        return new AuthenticationOptions { IsRequired = options.RequireAuth, RootPassword = password };
     }
 
     private static string Shown(string name) => name == name.Trim() ? name : $"\"{name}\", with its white space,";

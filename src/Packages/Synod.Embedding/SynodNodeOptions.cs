@@ -114,6 +114,17 @@ public sealed class SynodNodeOptions
     /// </summary>
     public string? CertificatesDirectory { get; set; }
 
+    /// <summary>
+    /// Whether <see cref="ClientUrl"/> serves only users, from its first request. The node turns authentication on.
+    /// Set it on all members, with <see cref="RootPassword"/> or <see cref="CertificatesDirectory"/>.
+    /// </summary>
+    public bool RequireAuth { get; set; }
+
+    /// <summary>
+    /// With <see cref="RequireAuth"/>: the first password of the user root. It has no effect once that user exists.
+    /// </summary>
+    public string? RootPassword { get; set; }
+
     /// <summary>How long a request may wait, for example while a new leader is elected.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);
 

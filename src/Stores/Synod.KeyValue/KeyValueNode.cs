@@ -51,6 +51,7 @@ public interface IKeyValueObserver
 public sealed class KeyValueNode : INode
 {
     private readonly KeyValueService _service;
+    private readonly bool _requiresUsers;
 
     /// <summary>Null unless this node refuses long writes.</summary>
     private readonly LeaseAdmission? _leases;
@@ -63,6 +64,7 @@ public sealed class KeyValueNode : INode
     public KeyValueNode(KeyValueOptions options, NodeEnvironment environment, IKeyValueObserver? observer = null)
     {
         ClusterId = options.ClusterId;
+        _requiresUsers = options.RequiresUsers;
         _service = new KeyValueService(options, observer);
         (_leases, _weightBoundOfLease) = (options.RefusesLongWrites ? new() : null, _service.WeightBoundOfLease);
         Node = new StateMachineNode(options, OrderedStore.WithFiles(options.Values), _service, environment);
@@ -81,7 +83,7 @@ public sealed class KeyValueNode : INode
     public IReadOnlyList<Member> Members => Node.Members;
 
     /// <inheritdoc/>
-    public AccessState Access => _service.Access;
+    public AccessState Access => RequiredUsers.ForClients(_service.Access, _requiresUsers);
 
     /// <inheritdoc/>
     public bool PeerNeedsLogin => Node.Membership.Catalogue.NeedsLogin;
@@ -95,6 +97,12 @@ public sealed class KeyValueNode : INode
     /// <inheritdoc/>
     public void Submit(WriteRequest request)
     {
+        // At its place in the log, the command could still find authentication off.
+        if (Access is { IsProvisional: true } early && early.RightsOf(request.Caller) is { IsRoot: false } rights)
+        {
+            request.Fail(rights.Refusal);
+            return;
+        }
         request.Pauses = _service.Slices;
 
         // A cluster that has never had users stores its commands without a caller.

@@ -44,4 +44,7 @@ public sealed record KeyValueOptions : NodeOptions
 
     /// <summary>Whether this node refuses the writes that would delay other clients for more than 100 ms.</summary>
     public bool RefusesLongWrites { get; init; }
+
+    /// <summary>Whether this node serves no anonymous client, even while authentication is not on yet.</summary>
+    internal bool RequiresUsers { get; init; }
 }

@@ -212,6 +212,7 @@ internal sealed class KeyValueService : StateMachineService
         _store = store;
         store.OutcomeBytesMax = _options.OutcomeBytesMax;
         store.RefusesLongWrites = _options.RefusesLongWrites;
+        store.RequiresUsers = _options.RequiresUsers;
         store.Slices = _options.Slices;
         store.LongCommandApplied = command =>
         {

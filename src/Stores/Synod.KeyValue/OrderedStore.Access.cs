@@ -10,6 +10,12 @@ public sealed partial class OrderedStore
     /// <summary>The users and roles. Unlike the rest of the store, any thread may read this property.</summary>
     public AccessState Access => _space.Access;
 
+    /// <inheritdoc cref="KeyValueOptions.RequiresUsers"/>
+    internal bool RequiresUsers { get; set; }
+
+    /// <summary>For reads and watches. A command must not depend on it, because members can differ in it.</summary>
+    internal AccessState AccessOfClients => RequiredUsers.ForClients(Access, RequiresUsers);
+
     /// <inheritdoc cref="Versions.KeySpace.AttachesKeys"/>
     internal bool AttachesKeys => _space.AttachesKeys;
 

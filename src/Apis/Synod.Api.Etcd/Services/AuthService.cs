@@ -139,6 +139,10 @@ internal sealed class AuthService(GrpcService service, INode node, Authenticator
     private async Task<IMessage> ProposeAsync<TResponse>(AccessChange change, WaitingCall call)
         where TResponse : IMessage, new()
     {
+        if (change.Action == AccessAction.Disable && authenticator.IsRequired)
+        {
+            throw AuthMessages.Invalid("this member requires authentication; first remove that setting on all members");
+        }
         var outcome = await new StoreAccess(node, call.Caller) { KeepsCodes = true }
             .WriteAsync<AccessOutcome>(writer => writer.Access(change)).ConfigureAwait(false);
         if (change.Action == AccessAction.Enable)

@@ -19,7 +19,7 @@ internal static class Unsupported
         .. Rows(
             "save bgsave bgrewriteaof shutdown replicaof slaveof failover migrate dump restore psync sync lastsave",
             "it is managed with the synod command line"),
-        .. Rows("acl", "its users and roles are managed with etcdctl"),
+        .. Rows("acl", "its users and roles are managed with synod user and synod role"),
         .. Rows("debug latency slowlog memory object monitor", "see INFO, or the page /metrics of its client port"),
         .. Rows("module swapdb function fcall fcall_ro", "a script with EVAL can use the keys of one database"),
         .. Rows("hexpire hpexpire hexpireat hpexpireat httl hpttl hpersist", "only whole keys can expire"),

@@ -18,4 +18,10 @@ public sealed record AuthenticationOptions
 
     /// <summary>A token expires after this time without use; a JSON Web Token, so long after its login.</summary>
     public TimeSpan TokenTimeToLive { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Whether the node turns authentication on, and serves no anonymous client before that.</summary>
+    internal bool IsRequired { get; init; }
+
+    /// <summary>The password with which the node then creates the user root; null for none.</summary>
+    internal string? RootPassword { get; init; }
 }

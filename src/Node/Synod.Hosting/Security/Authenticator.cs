@@ -41,6 +41,7 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     private long _confirmedAt;
     private int _isConfirming;
     private long _failedLogins;
+    private AuthenticationStart? _start;
 
     /// <summary>Hashes new passwords.</summary>
     public PasswordHasher Passwords { get; } = new(options.BcryptCost);
@@ -58,6 +59,9 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
     /// <summary>A host replaces it with one that has its own category.</summary>
     internal AuditTrail Audit { get; init; } = new(log, time);
 
+    /// <inheritdoc cref="AuthenticationOptions.IsRequired"/>
+    internal bool IsRequired => options.IsRequired;
+
     internal long FailedLogins => Interlocked.Read(ref _failedLogins);
 
     /// <summary>Waits until this node has all acknowledged changes of users and roles.</summary>
@@ -67,6 +71,11 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
         var began = time.GetTimestamp();
         var failure = await node.AuthorizeAsync(Caller.Anonymous, linearizable: true, static (_, _) => true)
             .ConfigureAwait(false);
+        if (failure is null && Access.IsProvisional)
+        {
+            var start = LazyInitializer.EnsureInitialized(ref _start, () => new(node, this, options.RootPassword));
+            failure = await start.RunAsync().ConfigureAwait(false);
+        }
         if (failure is null)
         {
             Volatile.Write(ref _confirmedAt, Math.Max(began, Volatile.Read(ref _confirmedAt)));
@@ -92,7 +101,7 @@ public sealed class Authenticator(INode node, AuthenticationOptions options, Tim
             return new Login(Caller.Anonymous, Failure.BadCredentials);
         }
         // Without a leader the local users count, so that an operator can save a snapshot of the last member.
-        var failure = node.Status.Leader == NodeId.None && Access.IsEnabled
+        var failure = node.Status.Leader == NodeId.None && Access is { IsEnabled: true, IsProvisional: false }
             ? null
             : await CatchUpAsync().ConfigureAwait(false);
         if (failure is not null || !Access.IsEnabled)

@@ -76,7 +76,7 @@ internal static class CheckRules
         from kind in cluster.Alarms
         select new Finding(
             "alarm", "", $"the alarm {kind} is raised, so writes are refused",
-            "Remove the cause that the log names, and run etcdctl alarm disarm if the alarm stays.");
+            "Remove the cause that the log names, and run synod alarm clear if the alarm stays.");
 
     private static IEnumerable<Finding> OfDuplicates(ClusterFacts cluster) =>
         from each in cluster.Duplicates
@@ -162,7 +162,7 @@ internal static class CheckRules
         [
             new Finding(
                 "no_users", "", "authentication is off, so every client that can connect may change all data",
-                "Add the user root and the users of your clients, and run etcdctl auth enable."),
+                "Run synod user add for root and for each application, and then synod auth enable."),
         ];
 
     private static IEnumerable<Finding> OfVersions(IReadOnlyList<CheckedMember> members)

@@ -99,6 +99,7 @@ internal sealed class NodeLimits
             },
             Compaction = _options.Compaction,
             RefusesLongWrites = _options.RefusesLongWrites,
+            RequiresUsers = _options.RequiresUsers,
             // etcd's snapshots cost almost nothing, so its operators set counts that would rewrite a large
             // store all day.
             Snapshots = _options.SnapshotCount is { } count

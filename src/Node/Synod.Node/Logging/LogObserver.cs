@@ -19,10 +19,10 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
 {
     private const string NoSpaceRemedy =
         "Delete keys, or restart the members with a larger --quota-backend-bytes or more memory; "
-        + "clear an alarm that a client raised with etcdctl alarm disarm";
+        + "clear an alarm that a client raised with synod alarm clear";
 
     private const string CorruptRemedy =
-        "Compare the members with etcdctl endpoint hashkv, then clear the alarm with etcdctl alarm disarm";
+        "Compare the members with synod hash, then clear the alarm with synod alarm clear";
 
     private long _leaderChanges;
     private long _campaigns;

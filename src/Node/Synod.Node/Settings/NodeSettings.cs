@@ -45,6 +45,8 @@ internal sealed record NodeSettings(string Name, string DataDirectory, IReadOnly
 
     public bool RefusesLongWrites { get; init; }
 
+    public bool RequiresUsers { get; init; }
+
     public TimeSpan WatchProgressInterval { get; init; } = new WatchLimits().ProgressInterval;
 
     public bool TurnsInline { get; init; }

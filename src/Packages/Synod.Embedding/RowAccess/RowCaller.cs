@@ -15,8 +15,8 @@ internal sealed class RowCaller
     private const string EditsAreOff = "This instance does not allow edits of rows. "
         + $"Start it with the setting {nameof(SynodNodeOptions.AllowRowEdits)}.";
 
-    private const string NoUsers = "An edit needs a user, but the cluster has no authentication. Run etcdctl user add "
-        + "root, etcdctl user grant-role root root and etcdctl auth enable. Then pass --user.";
+    private const string NoUsers = "An edit needs a user, but the cluster has no authentication. Run synod user add "
+        + "root and synod auth enable. Then pass --user.";
 
     /// <summary>Null in the console, where the policies of the application hold for all tables.</summary>
     private readonly Rights? _rights;

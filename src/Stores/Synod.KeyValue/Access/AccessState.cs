@@ -68,12 +68,19 @@ public sealed record AccessState
     public ImmutableSortedDictionary<string, ImmutableSortedSet<KeyGrant>> Roles { get; internal init; } =
         ImmutableSortedDictionary.Create<string, ImmutableSortedSet<KeyGrant>>(StringComparer.Ordinal);
 
+    /// <summary>Whether this stands in for users that a node awaits; see <see cref="RequiredUsers"/>.</summary>
+    internal bool IsProvisional { get; init; }
+
     /// <summary>What a caller may do.</summary>
     public Rights RightsOf(Caller caller)
     {
         if (!IsEnabled)
         {
             return Rights.OfRoot;
+        }
+        if (IsProvisional && caller is not { Name: Root, PasswordStamp: 0 })
+        {
+            return Rights.OfEarlyCaller;
         }
         if (caller.IsAnonymous)
         {

@@ -42,6 +42,9 @@ public sealed class Rights
 
     internal static Rights OfOldPassword { get; } = new([]) { IsUser = false, Refusal = Failure.BadCredentials };
 
+    /// <summary>The caller may be a user, so its client must try again or elsewhere, as in an election.</summary>
+    internal static Rights OfEarlyCaller { get; } = new([]) { IsUser = false, Refusal = Failure.NoLeader };
+
     internal static Rights OfUnknownName { get; } = new([]) { IsUser = false };
 
     /// <summary>Whether the caller may read a key, or all keys of an interval; see <see cref="KeyInterval"/>.</summary>

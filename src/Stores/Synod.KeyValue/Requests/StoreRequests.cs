@@ -52,7 +52,7 @@ public abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable
     public sealed override void Run(IStateMachine state)
     {
         var store = (OrderedStore)state;
-        var rights = store.Access.RightsOf(Caller);
+        var rights = store.AccessOfClients.RightsOf(Caller);
         if (rights.IsRoot || IsAllowed(rights, store))
         {
             Run(store);

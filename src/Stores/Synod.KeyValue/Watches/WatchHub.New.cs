@@ -26,7 +26,7 @@ public sealed partial class WatchHub
     private bool GiveNew(OrderedStore store)
     {
         _steps = 0;
-        RemoveRefused(store.Access);
+        RemoveRefused(store.AccessOfClients);
         if (_given == store.CurrentRevision)
         {
             return false;

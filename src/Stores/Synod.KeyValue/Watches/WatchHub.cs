@@ -62,7 +62,7 @@ public sealed partial class WatchHub
     public void Add(Watcher watcher, OrderedStore store)
     {
         Check.That(watcher.State == WatcherState.Gone && !watcher.Range.IsEmpty && watcher.StartRevision >= 0);
-        if (TryRefuse(watcher, store.Access))
+        if (TryRefuse(watcher, store.AccessOfClients))
         {
             return;
         }
