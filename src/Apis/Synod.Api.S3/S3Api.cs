@@ -77,6 +77,7 @@ public sealed class S3Api : IDedicatedHttpApi
             PermitLimit = (int)Math.Clamp(forBatches / BatchBytes, BatchesMin, BatchesMax),
             QueueLimit = WaitingBatchesMax,
         });
+        AddAdministration(node.Http);
     }
 
     /// <inheritdoc/>
@@ -98,7 +99,30 @@ public sealed class S3Api : IDedicatedHttpApi
     } = [];
 
     /// <inheritdoc/>
-    public async Task ServeAsync(HttpContext http)
+    public Task ServeAsync(HttpContext http) => ServeAsync(http, operation: null);
+
+    private void AddAdministration(HttpHost host)
+    {
+        foreach (var (verb, method) in new[] { ("create", "POST"), ("list", "GET"), ("revoke", "DELETE") })
+        {
+            host.NodePages[$"/s3/access-keys/{verb}"] = new AdministrationPage(
+                method, AdministrationPage.TargetOfKeys,
+                http => ServeAsync(http, call => AccessKeyOperations.RunAsync(call, _authenticator)));
+        }
+        host.NodePages["/s3/buckets/create"] =
+            new AdministrationPage("PUT", AdministrationPage.TargetOfBucket, http => ServeAsync(http, AddBucketAsync));
+    }
+
+    private async Task AddBucketAsync(S3Call call)
+    {
+        var (caller, access) = await _authenticator.LogInAsync(call);
+        call.Rights = access.RightsOf(caller);
+        call.Demand(write: true, call.Target.Bucket, "", isPrefix: true);
+        await BucketOperations.CreateAsync(call);
+    }
+
+    /// <summary>Without an operation, the target of the request chooses one.</summary>
+    private async Task ServeAsync(HttpContext http, Func<S3Call, Task>? operation)
     {
         http.Response.Headers["x-amz-request-id"] = http.TraceIdentifier;
         if (http.Request is { Headers.Expect.Count: > 0, ContentLength: 0 })
@@ -112,7 +136,7 @@ public sealed class S3Api : IDedicatedHttpApi
             {
                 Client = new(_node.Authenticator.Audit, "s3", http.Connection.RemoteIpAddress, ""),
             };
-            await RouteAsync(call);
+            await RouteAsync(call, operation);
             result = RequestResult.Ok;
         }
         catch (Exception e) when (S3Exception.From(e) is { } error)
@@ -143,11 +167,12 @@ public sealed class S3Api : IDedicatedHttpApi
         }
     }
 
-    private async Task RouteAsync(S3Call call)
+    private async Task RouteAsync(S3Call call, Func<S3Call, Task>? operation)
     {
         try
         {
-            await (call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } }
+            await (operation is not null ? operation(call)
+                : call is { Method: "POST", Target: { Bucket: "", Subresource: "access-key" } }
                 ? _authenticator.SendAccessKeyAsync(call)
                 : call.Target is { Bucket: "" } && call.Target["access-keys"] is not null
                 ? AccessKeyOperations.RunAsync(call, _authenticator)

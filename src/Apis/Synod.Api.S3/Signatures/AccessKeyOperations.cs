@@ -56,7 +56,8 @@ internal static class AccessKeyOperations
         if (user.PasswordHash.IsEmpty)
         {
             // Only the salt of a password tells a user from a deleted one with the same name.
-            throw S3Exception.Argument("The keys of a user end with its password, so create the user with one.");
+            throw S3Exception.Argument(
+                "The keys of a user end with its password, so create the user with one, or run synod user password.");
         }
         var label = call.Target["label"] ?? "";
         if (label.Length > LabelCharactersMax || label.Any(char.IsControl))

@@ -84,6 +84,10 @@ internal sealed class RequestAuthenticator(ClientContext clients, bool needsUser
         {
             ThrowIfFailed((await login.LogInAsync(name, password, call.Http.RequestAborted)).Failure);
         }
+        else if (call.Header("authorization")?.Split(' ') is ["Bearer", var token])
+        {
+            ThrowIfFailed(await login.LogInAsync(token));
+        }
         call.Client = login.Audit;
         if (!login.IsRequired || !login.Rights.IsUser)
         {
