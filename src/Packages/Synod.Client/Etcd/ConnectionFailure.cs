@@ -13,7 +13,7 @@ internal static class ConnectionFailure
         var advice = root switch
         {
             // If the server closes during a write of the client, that write finds its stream disposed.
-            _ when !usesTls => root is ObjectDisposedException || IsNotHttp2(cause)
+            _ when !usesTls => root is ObjectDisposedException || IsNotHttp2(cause) || IsUnanswered(cause)
                 ? "if the server uses TLS, begin its address with https://"
                 : null,
             AuthenticationException when reason.Contains("NameMismatch", StringComparison.Ordinal) =>
@@ -30,6 +30,10 @@ internal static class ConnectionFailure
         };
         return advice is null ? reason : $"{reason.TrimEnd('.')}; {advice}";
     }
+
+    /// <summary>A port with TLS closes a plain connection before the first byte of an answer.</summary>
+    private static bool IsUnanswered(Exception cause) =>
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
 
     /// <summary>Whether the server did not begin HTTP/2. A server that dies later gives another error.</summary>
     private static bool IsNotHttp2(Exception? cause) =>
