@@ -195,6 +195,12 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
         members => members.DrainAsync(member, isUndo, new DrainCall(endpoints, timeout, Credentials, Check)),
         isChange: true, cancellation);
 
+    /// <summary>Runs the calls of a further command, and reports their failure.</summary>
+    public Task<int> RunAsync(Func<ClusterCalls, Task> action, bool isChange, CancellationToken cancellation) =>
+        GuardedAsync(
+            client => action(new ClusterCalls(client, timeout, Credentials, Check, cancellation)),
+            isChange, cancellation);
+
     private static void ThrowIfCanceled(WatchResponse answer)
     {
         if (!answer.Canceled)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Grpc.Core;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
+using Synod.Server.Setup;
 
 namespace Synod.Server.Actions;
 
@@ -37,6 +38,9 @@ internal sealed class MemberActions(
 
     private string? _progress;
 
+    /// <summary>Null unless the command has the operator's profile.</summary>
+    public MemberFolders? Folders { get; set; }
+
     public async Task ListAsync()
     {
         var members = (await client.MemberListAsync(cancellation).ConfigureAwait(false)).Members;
@@ -58,12 +62,30 @@ internal sealed class MemberActions(
     public async Task AddAsync(string name, string peerUrl, bool staysLearner, bool waits)
     {
         var members = await CurrentAsync().ConfigureAwait(false);
+        Folders?.Check(members, name, peerUrl);
         WarnOfPlainText(peerUrl, members, output);
         if (!members.Any(m => m.Name == name && m.PeerURLs.Contains(peerUrl)))
         {
             var request = new MemberAddRequest { Name = name, PeerURLs = { peerUrl }, IsLearner = staysLearner };
             members = (await ChangeAsync((c, o) => c.MemberAddAsync(request, o)).ConfigureAwait(false)).Members;
         }
+        if (Folders is null)
+        {
+            PrintSettings(name, peerUrl, members, staysLearner);
+        }
+        else
+        {
+            Folders.Placed(members, name);
+        }
+        if (waits && !staysLearner)
+        {
+            await AwaitVoteAsync(name).ConfigureAwait(false);
+            await AwaitCopiesAsync(name).ConfigureAwait(false);
+        }
+    }
+
+    private void PrintSettings(string name, string peerUrl, IList<Member> members, bool staysLearner)
+    {
         var cluster = string.Join(',', members.Where(m => m.Name.Length > 0).Select(m => $"{m.Name}={m.PeerURLs[0]}"));
         var own = $"{PeerSettingsFor(peerUrl)} --listen-client-urls URL --data-dir DIRECTORY";
         // The shells of Windows have no common way to continue a line.
@@ -76,11 +98,6 @@ internal sealed class MemberActions(
             {(staysLearner ? LearnerAdvice : VoterAdvice)}
 
             """);
-        if (waits && !staysLearner)
-        {
-            await AwaitVoteAsync(name).ConfigureAwait(false);
-            await AwaitCopiesAsync(name).ConfigureAwait(false);
-        }
     }
 
     public async Task PromoteAsync(string member)
@@ -100,8 +117,9 @@ internal sealed class MemberActions(
                 + "delete objects");
         }
         var request = new MemberRemoveRequest { ID = found.ID };
-        await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
+        var answer = await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
         output.WriteLine($"{member} is removed. If it runs, leave it running: it stops when it is no longer needed.");
+        Folders?.Removed(answer.Members, found.Name);
         if (content is { IsPlaced: true })
         {
             await AwaitDrainAsync(found).ConfigureAwait(false);
@@ -116,14 +134,17 @@ internal sealed class MemberActions(
 
     public async Task UpdateAsync(string member, string peerUrl)
     {
-        var id = (await FindAsync(member).ConfigureAwait(false)).ID;
+        var found = await FindAsync(member).ConfigureAwait(false);
+        var id = found.ID;
         var request = new MemberUpdateRequest { ID = id, PeerURLs = { peerUrl } };
         var members = await CurrentAsync().ConfigureAwait(false);
+        Folders?.Check(members, found.Name, peerUrl);
         WarnOfPlainText(peerUrl, members, output);
         var voters = members.Where(static m => !m.IsLearner).ToList();
         var advice = voters.Count == 2 && voters.Exists(voter => voter.ID == id) ? TwoVotersAdvice : QuorumAdvice;
-        await ChangeAsync((c, o) => c.MemberUpdateAsync(request, o), advice).ConfigureAwait(false);
+        var answer = await ChangeAsync((c, o) => c.MemberUpdateAsync(request, o), advice).ConfigureAwait(false);
         output.WriteLine($"{member} has the peer URL {peerUrl}. Restart it so that it listens there.");
+        Folders?.Placed(answer.Members, found.Name);
     }
 
     /// <summary>The old member leaves only after the new one votes, so the number of copies never falls.</summary>

@@ -11,11 +11,13 @@ internal sealed class CredentialOptions
     private readonly Option<string> _authority = Create("--cacert", "file", "The authority of the servers, for TLS.");
     private readonly Option<string> _certificate = Create("--cert", "file", "The certificate of this client.");
     private readonly Option<string> _key = Create("--key", "file", "The private key of the certificate.");
-    private readonly Option<string> _user = Create("--user", "name:password", "The login.");
+    private readonly Option<string> _user = Create("--user", "name:password", "The login; with only a name, it asks.");
+    private string? _typed;
 
     /// <summary>Adds the options to a command.</summary>
     public CredentialOptions(Command command, bool hasPasswords = true)
     {
+        command.Add(Profile.CreateOption());
         command.Add(_authority);
         command.Add(_certificate);
         command.Add(_key);
@@ -32,6 +34,11 @@ internal sealed class CredentialOptions
     public T Use<T>(ParseResult parsed, Func<SynodClientOptions, T> create)
     {
         var login = Text(_user)?.Split(':', 2);
+        if (login is [{ Length: > 0 } name])
+        {
+            _typed ??= Passwords.Ask(name, parsed.InvocationConfiguration.Error);
+            login = [name, _typed];
+        }
         try
         {
             return create(new SynodClientOptions
@@ -52,7 +59,7 @@ internal sealed class CredentialOptions
 
         // A variable is not a default value of its option, because the help would print the password.
         string? Text(Option<string> option) =>
-            parsed.GetValue(option) ?? Environment.GetEnvironmentVariable(VariableOf(option.Name));
+            parsed.GetValue(option) ?? Profile.Find(parsed.CommandResult, VariableOf(option.Name));
     }
 
     private static string VariableOf(string option) => "SYNOD_" + option.TrimStart('-').ToUpperInvariant();

@@ -1,3 +1,4 @@
+using System.CommandLine.Parsing;
 using System.Net;
 using System.Net.Sockets;
 
@@ -11,6 +12,24 @@ internal static class EndpointText
     /// <summary>The default of an option for endpoints. The help prints it, so it is masked.</summary>
     public static string OfVariable(string name, string otherwise) =>
         UrlSecrets.MaskEndpoints(Environment.GetEnvironmentVariable(name) ?? otherwise);
+
+    /// <summary>Like <see cref="OfVariable"/>, with the <see cref="Profile"/>.</summary>
+    public static string DefaultOf(ArgumentResult result, string variable, string otherwise)
+    {
+        if (result.Parent is null)
+        {
+            return OfVariable(variable, otherwise); // The help asks, without a command line.
+        }
+        try
+        {
+            return UrlSecrets.MaskEndpoints(Profile.Find(result, variable) ?? otherwise);
+        }
+        catch (UserErrorException e)
+        {
+            result.AddError(e.Message);
+            return otherwise;
+        }
+    }
 
     /// <summary>Whether an address has the scheme with an s at its end.</summary>
     public static bool IsTls(string endpoint, string scheme) =>

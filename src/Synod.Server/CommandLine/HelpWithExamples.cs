@@ -53,7 +53,15 @@ internal sealed class HelpWithExamples : SynchronousCommandLineAction
     /// <inheritdoc/>
     public override int Invoke(ParseResult parseResult)
     {
-        var result = _help.Invoke(parseResult);
+        var result = SynodCommandLine.ExitCodeDone;
+        if (parseResult.CommandResult.Command is RootCommand root)
+        {
+            CommandOverview.Print(root, parseResult.InvocationConfiguration.Output);
+        }
+        else
+        {
+            result = _help.Invoke(parseResult);
+        }
         // Commands without examples inherit the root's help option, but must not print the root's examples.
         if (parseResult.CommandResult.Command == _command)
         {

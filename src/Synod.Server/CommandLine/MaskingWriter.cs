@@ -7,7 +7,9 @@ internal sealed class MaskingWriter(TextWriter inner) : TextWriter
 {
     public override Encoding Encoding => inner.Encoding;
 
-    public bool IsTerminal => inner == Console.Error && !Console.IsErrorRedirected;
+    public bool IsOfProcess => inner == Console.Error;
+
+    public bool IsTerminal => IsOfProcess && !Console.IsErrorRedirected;
 
     public override void Write(char value) => inner.Write(value);
 

@@ -26,10 +26,8 @@ internal static class SynodCommandLine
           synod get greeting                  and read it back
           synod learn                         how consensus works, as a diagram
 
-        A cluster on three machines; on the first, once with init in place of serve, and then:
-          synod serve --name n1 --data-dir /var/lib/synod --initial-cluster-state existing \
-            --listen-client-urls http://10.0.0.1:2379 --listen-peer-urls http://10.0.0.1:2380 \
-            --initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
+        A secure cluster on three machines; the command prints the next steps:
+          synod setup new prod n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3
 
         Every etcd v3 client works unchanged:
           ETCDCTL_API=3 etcdctl --endpoints http://127.0.0.1:2379 put greeting hello
@@ -100,6 +98,7 @@ internal static class SynodCommandLine
     {
         var root = new RootCommand(
             "Synod: a replicated store for clients of etcd, ZooKeeper, Redis, ZeroMQ, ZODB and S3.");
+        root.Add(SetupCommand.Build());
         root.Add(InitCommand.Build());
         root.Add(ServeCommand.Build());
         root.Add(DevCommand.Build(ApiDescriptor.All));
@@ -115,6 +114,12 @@ internal static class SynodCommandLine
         root.Add(KeysCommand.Build());
         root.Add(CertsCommand.Build());
         root.Add(AccessKeyCommand.Build());
+        root.Add(AccessCommands.User());
+        root.Add(AccessCommands.Role());
+        root.Add(AccessCommands.Auth());
+        root.Add(UpkeepCommands.Alarm());
+        root.Add(UpkeepCommands.Compact());
+        root.Add(UpkeepCommands.Hash());
         root.Add(LockCommand.Build());
         root.Add(LearnCommand.Build());
         foreach (var client in new[]

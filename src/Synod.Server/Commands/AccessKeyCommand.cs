@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using Synod.Client.Etcd;
@@ -15,6 +14,7 @@ internal static class AccessKeyCommand
     private const int AnswerBytesMax = 1 << 20;
     private const string Examples = """
         Examples:
+          synod access-key create --profile prod --for alice                through the client port
           synod access-key create --user alice:PASSWORD --label backups     two lines for ~/.aws/credentials
           synod access-key list --user root:PASSWORD --for alice
           synod access-key revoke alice.0f3a9c1e5b7d2468 --user alice:PASSWORD
@@ -54,10 +54,25 @@ internal static class AccessKeyCommand
     private static Command Bind(
         Command command, HttpMethod method, Func<ParseResult, (string Name, string? Value)[]> parameters)
     {
+        var endpoints = ClientCommands.EndpointsOption("Client addresses, in place of --endpoint.");
+        command.Add(endpoints);
         var credentials = new CredentialOptions(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             var (login, text) = (credentials.Read(parsed), UrlSecrets.MaskEndpoints(parsed.GetRequiredValue(Endpoint)));
+            if (UsesClientPort(parsed, endpoints, login))
+            {
+                var output = parsed.InvocationConfiguration.Output;
+                var actions = new ClientActions(
+                    parsed.GetRequiredValue(endpoints), Timeout, output, parsed.InvocationConfiguration.Error)
+                {
+                    Credentials = login,
+                };
+                return await actions.RunAsync(
+                    async calls => output.Write(await calls
+                        .AdministerS3Async($"access-keys/{command.Name}", parameters(parsed)).ConfigureAwait(false)),
+                    isChange: method != HttpMethod.Get, cancellation).ConfigureAwait(false);
+            }
             var url = text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text;
             if (!Uri.TryCreate(url, UriKind.Absolute, out var endpoint) || endpoint.Scheme is not ("http" or "https"))
             {
@@ -74,6 +89,20 @@ internal static class AccessKeyCommand
             return ExitCode.Ok;
         });
         return command;
+    }
+
+    /// <summary>An address for S3 that is given counts first. So does the default one for a password.</summary>
+    private static bool UsesClientPort(ParseResult parsed, Option endpoints, ClientCredentials login)
+    {
+        if (parsed.GetResult(Endpoint) is { Implicit: false })
+        {
+            return false;
+        }
+        var hasOnlyCertificate = login is { HasCertificate: true, User: "" }
+            && Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable);
+        return parsed.GetResult(endpoints) is { Implicit: false }
+            || (!Profile.IsOverridden(parsed.CommandResult, EndpointVariable)
+                && (hasOnlyCertificate || Profile.Of(parsed.CommandResult) is not null));
     }
 
     private static async Task<string> SendAsync(
@@ -93,9 +122,9 @@ internal static class AccessKeyCommand
             {
                 return body;
             }
-            reason = body.Split(["<Message>", "</Message>"], StringSplitOptions.None) is [_, var message, _]
-                ? WebUtility.HtmlDecode(message)
-                : "this is no port for S3 clients of a Synod after 0.1.0; set --endpoint";
+            reason = ClusterCalls.MessageIn(body) is { } message
+                ? message + (login.User.Length == 0 ? " With --s3-keys-only, a certificate needs --endpoints." : "")
+                : "this is no port for S3 clients of a Synod after 0.1.0; set --endpoint, or use --endpoints";
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {

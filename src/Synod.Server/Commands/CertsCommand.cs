@@ -9,8 +9,8 @@ namespace Synod.Server.Commands;
 /// <summary><c>synod certs</c>: a small certificate authority for one cluster.</summary>
 internal sealed class CertsCommand
 {
-    private const int AuthorityDays = 3650;
-    private const int CertificateDays = 730;
+    public const int AuthorityDays = 3650;
+    public const int CertificateDays = 730;
 
     private const string Examples = """
         Examples:
@@ -65,7 +65,7 @@ internal sealed class CertsCommand
 
     private static string NameIn(string entry) => entry.Split('=')[0];
 
-    private static string[] HostsIn(string entry) =>
+    public static string[] HostsIn(string entry) =>
         [.. (entry.Split('=', 2) is [_, var list] ? list.Split(',') : []).Union(s_loopback)];
 
     private static string Issue(CertificateAuthority authority, string name, string[] hosts, TimeSpan validity)

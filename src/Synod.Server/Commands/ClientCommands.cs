@@ -12,7 +12,7 @@ namespace Synod.Server.Commands;
 internal static class ClientCommands
 {
     private const double TimeoutSecondsDefault = 5;
-    private const string EndpointsVariable = "SYNOD_ENDPOINTS";
+    public const string EndpointsVariable = "SYNOD_ENDPOINTS";
     private const string EndpointsDefault = "http://127.0.0.1:2379";
 
     /// <summary>`synod put`.</summary>
@@ -189,7 +189,7 @@ internal static class ClientCommands
             {
                 try
                 {
-                    return EtcdEndpoints.Parse(EndpointText.OfVariable(EndpointsVariable, EndpointsDefault));
+                    return EtcdEndpoints.Parse(EndpointText.DefaultOf(result, EndpointsVariable, EndpointsDefault));
                 }
                 catch (FormatException exception)
                 {
@@ -253,7 +253,7 @@ internal static class ClientCommands
     private static Option<bool> Prefix() =>
         new("--prefix") { Description = "Select all keys that begin with the key." };
 
-    private static Option<bool> Json() => new("--json") { Description = "Print JSON, one object per line." };
+    public static Option<bool> Json() => new("--json") { Description = "Print JSON, one object per line." };
 
     private static Option<long> Number(string name, string description)
     {

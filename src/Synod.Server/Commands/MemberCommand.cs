@@ -2,6 +2,7 @@ using System.CommandLine;
 using Synod.Hosting.Cluster;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
+using Synod.Server.Setup;
 
 namespace Synod.Server.Commands;
 
@@ -10,11 +11,12 @@ internal static class MemberCommand
 {
     private const string Examples = """
         Examples:
-          synod member add n4 http://10.0.0.4:2380
-          synod member replace n2 n5 http://10.0.0.5:2380
+          synod member add n4 https://10.0.0.4:2380
+          synod member replace n2 n5 https://10.0.0.5:2380
           synod member remove n1
           synod member drain n3
 
+        With the profile of synod setup, they write the folders of the members. Without TLS, write http: instead.
         A member that has lost its disk needs none of these commands. Start it again, and the others refill it.
         """;
 
@@ -71,7 +73,16 @@ internal static class MemberCommand
     private static Command Bound(Command command, Func<ParseResult, MemberActions, Task> action, bool isChange = true)
     {
         ClientCommands.Bind(command, (parsed, actions, cancellation) =>
-            actions.MemberAsync(members => action(parsed, members), isChange, cancellation));
+            actions.MemberAsync(members => RunAsync(parsed, members), isChange, cancellation));
         return command;
+
+        Task RunAsync(ParseResult parsed, MemberActions members)
+        {
+            if (ClusterFolder.OfClient(parsed) is { } folder)
+            {
+                members.Folders = new MemberFolders(folder, parsed.InvocationConfiguration.Output);
+            }
+            return action(parsed, members);
+        }
     }
 }

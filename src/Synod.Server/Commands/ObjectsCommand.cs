@@ -30,7 +30,7 @@ internal static class ObjectsCommand
             + $"The default is ${EndpointsVariable}, if it is set.",
         HelpName = "host:port,...",
         Recursive = true,
-        DefaultValueFactory = _ => EndpointText.OfVariable(EndpointsVariable, EndpointsDefault),
+        DefaultValueFactory = result => EndpointText.DefaultOf(result, EndpointsVariable, EndpointsDefault),
     };
 
     private static readonly Option<string> Storage = new("--storage")

@@ -32,7 +32,7 @@ internal static class RegisterCommand
         Description = $"Addresses for Redis clients, comma-separated, tried in order. The default is ${EndpointsVariable}, if it is set.",
         HelpName = "host:port,...",
         Recursive = true,
-        DefaultValueFactory = _ => EndpointText.OfVariable(EndpointsVariable, EndpointsDefault),
+        DefaultValueFactory = result => EndpointText.DefaultOf(result, EndpointsVariable, EndpointsDefault),
     };
 
     public static Command Build()

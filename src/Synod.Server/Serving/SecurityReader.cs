@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Security;
+using Synod.Server.CommandLine;
 using Synod.Server.Serving.Apis;
 using Synod.Transport.Tls;
 using static Synod.Server.Serving.SecuritySettings;
@@ -69,7 +70,28 @@ internal sealed class SecurityReader(SettingSources sources, ISettingReader read
         {
             reader.Refuse(Token, e.Message);
         }
+        node = node with { Authentication = ReadRequirement(node.Authentication, clients is { NamesUsers: true }) };
         return options with { Node = node };
+    }
+
+    private AuthenticationOptions ReadRequirement(AuthenticationOptions options, bool certificatesNameUsers)
+    {
+        var isRequired = reader.ReadTruth(RequireAuth, false);
+        var file = Text(RootPasswordFile);
+        Require(isRequired, RequireAuth, RootPasswordFile);
+        if (isRequired && file is null && !certificatesNameUsers)
+        {
+            reader.Refuse(RequireAuth, $"root cannot log in; add --{RootPasswordFile}, --certs or --{CertificateAuth}");
+        }
+        try
+        {
+            return options with { IsRequired = isRequired, RootPassword = file is null ? null : Passwords.Read(file) };
+        }
+        catch (UserErrorException e)
+        {
+            reader.Refuse(RootPasswordFile, e.Message);
+            return options;
+        }
     }
 
     private void RequireFiles(string setting, IEnumerable<NodeUrl> urls, TlsSettings? tls, string prefix)

@@ -1,6 +1,6 @@
 namespace Synod.Server.Serving;
 
-/// <summary>The settings of <c>synod serve</c> for TLS and logins. All except the first are etcd's.</summary>
+/// <summary>The settings of <c>synod serve</c> for TLS and logins. Most are etcd's.</summary>
 internal static class SecuritySettings
 {
     public const string Certificates = "certs";
@@ -25,12 +25,19 @@ internal static class SecuritySettings
     public const string Token = "auth-token";
     public const string TokenTimeToLive = "auth-token-ttl";
     public const string BcryptCost = "bcrypt-cost";
+    public const string RequireAuth = "require-auth";
+    public const string RootPasswordFile = "root-password-file";
 
     public static readonly IReadOnlyList<ServeSetting> All =
     [
         new(Certificates, "DIR",
             "The directory that synod certs has created. Addresses with https:, rediss: and zeos: then use mutual TLS, "
             + "and certificates name users. It replaces the settings for single files. [default: none]"),
+        new(RequireAuth, ServeSetting.Switch,
+            "Serve only users, from the first request. The node creates the user root, and turns authentication on. "
+            + "Set it on every node. [default: false]"),
+        new(RootPasswordFile, "FILE",
+            "With require-auth: the first password of root. Without it, root needs a certificate. [default: none]"),
         new(CertificateFile, "FILE", "This node's certificate for clients. All TLS files are reloaded on change."),
         new(KeyFile, "FILE", "The private key of cert-file."),
         new(AuthorityFile, "FILE", "Clients need a certificate from one of these authorities. [default: none]"),

@@ -11,7 +11,7 @@ internal static class SettingVariables
     private static readonly string[] OthersVariables =
     [
         "SYNOD_ENDPOINTS", "SYNOD_REDIS_ENDPOINTS", "SYNOD_ZEO_ENDPOINTS", "SYNOD_CACERT", "SYNOD_CERT", "SYNOD_KEY",
-        "SYNOD_USER",
+        "SYNOD_USER", "SYNOD_PROFILE",
     ];
 
     /// <summary>Returns those variables that begin with SYNOD_ or ETCD_ and have no meaning, in order.</summary>

@@ -9,7 +9,7 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
 {
     private const string Domains = "s3-domains";
     private const string CollectInterval = "s3-collect-interval";
-    private const string KeysOnly = "s3-keys-only";
+    public const string KeysOnly = "s3-keys-only";
     private const string Copies = "s3-copies";
     private const string Capacity = "s3-capacity";
     private const string ReplaceAfter = "s3-replace-after";

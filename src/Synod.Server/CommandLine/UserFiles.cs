@@ -1,0 +1,76 @@
+using System.Security.Cryptography;
+using System.Text;
+using Synod.Server.Serving;
+
+namespace Synod.Server.CommandLine;
+
+/// <summary>Reads and writes small files that operators keep. Each failure is one line for the operator.</summary>
+internal static class UserFiles
+{
+    public static T Use<T>(Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (Exception e)
+            when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
+        }
+    }
+
+    public static void Use(Action work) => Use(() =>
+    {
+        work();
+        return true;
+    });
+
+    /// <summary>Reads a file in the notation of <c>--config-file</c>.</summary>
+    public static Dictionary<string, string> ReadSettings(string path)
+    {
+        Dictionary<string, string> values = new(StringComparer.Ordinal);
+        try
+        {
+            foreach (var (name, text, _) in SettingsFile.Read(Use(() => File.ReadAllText(path)), out _))
+            {
+                if (text is null || values.ContainsKey(name))
+                {
+                    throw new FormatException($"must have one text for {name}");
+                }
+                values[name] = text.Trim();
+            }
+        }
+        catch (FormatException e)
+        {
+            throw new UserErrorException([$"{path} {e.Message}"]);
+        }
+        return values;
+    }
+
+    public static void WriteSettings(string path, string comment, IEnumerable<KeyValuePair<string, string>> values)
+    {
+        var lines = values.Select(static each =>
+            $"{each.Key}: '{each.Value.Replace("'", "''", StringComparison.Ordinal)}'\n");
+        Write(path, $"# {comment}\n{string.Concat(lines)}");
+    }
+
+    /// <summary>Replaces a file in one step. Only its owner can read it.</summary>
+    public static void Write(string path, string text) => Use(() =>
+    {
+        PrivateFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        using (var file = PrivateFiles.Open(path + ".new", FileMode.Create))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+        }
+        File.Move(path + ".new", path, overwrite: true);
+    });
+
+    public static void CopyInto(string folder, params IEnumerable<string> files)
+    {
+        foreach (var file in files)
+        {
+            Write(Path.Combine(folder, Path.GetFileName(file)), Use(() => File.ReadAllText(file)));
+        }
+    }
+}

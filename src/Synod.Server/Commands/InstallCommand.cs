@@ -1,0 +1,147 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using Synod.Hosting;
+using Synod.Hosting.Machines;
+using Synod.Node.Backup;
+using Synod.Node.Directories;
+using Synod.Server.CommandLine;
+using Synod.Server.Serving;
+using Synod.Server.Setup;
+
+namespace Synod.Server.Commands;
+
+/// <summary><c>synod setup install</c>: looks at the machine, and runs an <see cref="Installation"/>.</summary>
+internal static class InstallCommand
+{
+    public static Command Build()
+    {
+        var folder = new Argument<string>("folder") { Description = "The copied folder of this machine's member." };
+        var init = new Option<bool>("--init") { Description = "Found a new cluster. Without it, the member joins." };
+        var restore = new Option<string>("--restore") { Description = "Found it from this backup.", HelpName = "file" };
+        var isDry = new Option<bool>("--dry-run") { Description = "Only print the steps." };
+        var command = new Command("install", "Install a member's folder as a service of systemd, and start it.")
+        {
+            folder, init, restore, isDry,
+        };
+        command.SetAction(parsed =>
+        {
+            string[] founding = (parsed.GetValue(init), parsed.GetValue(restore)) switch
+            {
+                (true, not null) => throw new UserErrorException(["choose either --init or --restore"]),
+                (true, _) => ["init"],
+                (_, { } file) => ["restore", UserPath.Resolve(file)],
+                _ => [],
+            };
+            var runs = !parsed.GetValue(isDry);
+            if (runs && !(Environment.IsPrivilegedProcess && Directory.Exists("/run/systemd/system")))
+            {
+                throw new UserErrorException(["this needs root and systemd; --dry-run shows its steps"]);
+            }
+            var installation = UserFiles.Use(() => Survey(parsed.GetRequiredValue(folder), founding));
+            var output = parsed.InvocationConfiguration.Output;
+            foreach (var words in installation.Commands())
+            {
+                output.WriteLine($"+ {string.Join(' ', words)}");
+                if (runs)
+                {
+                    Run(words);
+                }
+            }
+            output.WriteLine(
+                !runs ? "Nothing was changed."
+                : installation.Present is null ? "The member is started. journalctl -u synod shows what it waits for."
+                : "A running member loads new certificates by itself. New settings need: systemctl restart synod");
+            return SynodCommandLine.ExitCodeDone;
+        });
+        return command;
+    }
+
+    private static Installation Survey(string given, string[] founding)
+    {
+        var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(UserPath.Resolve(given)));
+        var file = Path.Combine(folder, Installation.SettingsName);
+        var settings = File.Exists(file) ? UserFiles.ReadSettings(file) : [];
+        if (!settings.ContainsKey(ServeSettings.Name) || !settings.TryGetValue(ServeSettings.DataDirectory, out var own))
+        {
+            throw new UserErrorException([$"{given} is no folder of a member, such as members/n1 of synod setup new"]);
+        }
+        var present = File.Exists(Installation.SettingsFile) ? UserFiles.ReadSettings(Installation.SettingsFile) : [];
+        var hasMember = present.TryGetValue(ServeSettings.DataDirectory, out var data) && HasMember(data);
+        if (own != Installation.DataDirectory && !HasMember(own))
+        {
+            // The service's user gets the directory, so it must not have the files of other programs.
+            NewDirectory.RequireEmpty(new LocalMachine().Files, own);
+        }
+        var hasPackage = File.Exists($"/lib/systemd/system/{Installation.UnitName}");
+        var backups = settings.GetValueOrDefault("backup-dir");
+        return new Installation(folder, settings)
+        {
+            Program = hasPackage || File.Exists(Installation.Executable) ? null : ProgramFolder(folder),
+            HasUser = OperatingSystem.IsLinux() && ExitCodeOf(["getent", "passwd", Installation.User]) == 0,
+            HasPackage = hasPackage,
+            MissingBackups = Directory.Exists(backups) ? null : backups,
+            Present = hasMember ? present : null,
+            Founding = founding,
+        };
+    }
+
+    private static bool HasMember(string directory) =>
+        DamagedFiles.IdentityNames.Any(name => File.Exists(Path.Combine(directory, name)));
+
+    /// <summary>The copy is readable for all users, so it must not be a home directory, or have the keys.</summary>
+    private static string ProgramFolder(string memberFolder)
+    {
+        var folder = AppContext.BaseDirectory;
+        if (memberFolder.StartsWith(folder, StringComparison.Ordinal)
+            || !File.Exists(Path.Combine(folder, "deploy", Installation.UnitName)))
+        {
+            throw new UserErrorException(
+            [
+                $"{Installation.Executable} is missing. Install the package, or move the program's folder there. Or "
+                + "run this command from an unpacked archive, with the member's folder outside it",
+            ]);
+        }
+        return folder;
+    }
+
+    private static void Run(string[] words)
+    {
+        if (ExitCodeOf(words) is not 0 and var code)
+        {
+            throw new UserErrorException(
+                $"{words[0]} has failed with the exit code {code}. Remove the cause, and repeat this command",
+                SynodCommandLine.ExitCodeFailure);
+        }
+    }
+
+    /// <summary>The output of <c>synod init</c> is discarded, because it advises the steps that follow.</summary>
+    private static int ExitCodeOf(string[] words)
+    {
+        var isQuiet = words is ["getent", ..] or [_, "init", ..];
+        var start = new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = isQuiet };
+        // The service will not have these variables, so they must not change its founding.
+        foreach (var name in start.Environment.Keys.Where(IsSetting).ToList())
+        {
+            start.Environment.Remove(name);
+        }
+        try
+        {
+            using var process = Process.Start(start)!;
+            if (start.RedirectStandardOutput)
+            {
+                process.StandardOutput.BaseStream.CopyTo(Stream.Null);
+            }
+            process.WaitForExit();
+            return process.ExitCode;
+        }
+        catch (Win32Exception e)
+        {
+            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
+        }
+    }
+
+    private static bool IsSetting(string variable) =>
+        variable.StartsWith(ServeSetting.VariablePrefix, StringComparison.Ordinal)
+        || variable.StartsWith(EtcdSettings.VariablePrefix, StringComparison.Ordinal);
+}

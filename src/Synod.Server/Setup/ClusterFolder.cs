@@ -1,0 +1,207 @@
+using System.CommandLine;
+using System.Security.Cryptography.X509Certificates;
+using Synod.KeyValue.Access;
+using Synod.Server.CommandLine;
+using Synod.Server.Commands;
+using Synod.Transport.Tls;
+
+namespace Synod.Server.Setup;
+
+/// <summary>
+/// The operator's folder: the plan and the authority. The profile and the folders of members and users follow from
+/// those, so they can be written again at any time. Each failure is a <see cref="UserErrorException"/>.
+/// </summary>
+internal sealed class ClusterFolder(string path)
+{
+    public const string NameRule = "a name has up to 64 letters, digits and - _ . @, and is not ca";
+
+    private const int NameCharactersMax = 64;
+    private const string Generated = "Written by synod setup. Change it with synod setup update.";
+
+    public string CertificatesDirectory => Path.Combine(path, "certs");
+
+    private string PlanFile => Path.Combine(path, "cluster.yaml");
+
+    private string UsersDirectory => Path.Combine(path, "users");
+
+    private CertificateAuthority Authority => new(CertificatesDirectory);
+
+    /// <summary>Whether a name suits a certificate, a folder and a command line.</summary>
+    public static bool IsName(string name) =>
+        name is [not ('.' or '-'), ..] and { Length: <= NameCharactersMax }
+        && !name.Equals("ca", StringComparison.OrdinalIgnoreCase)
+        && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '@');
+
+    /// <summary>The folder that has a profile; null if that is the profile of an application.</summary>
+    public static ClusterFolder? Of(Profile? profile) =>
+        profile is not null && new ClusterFolder(profile.Folder) is var folder && File.Exists(folder.PlanFile)
+            ? folder
+            : null;
+
+    /// <summary>Null also if the command has other endpoints than its profile, which can be another cluster.</summary>
+    public static ClusterFolder? OfClient(ParseResult parsed) =>
+        parsed.GetResult("--endpoints") is { Tokens.Count: > 0 }
+        || Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable)
+            ? null
+            : Of(Profile.Of(parsed.CommandResult));
+
+    public string FolderOfMember(string name) => Path.Combine(path, "members", name);
+
+    public string FolderOfUser(string name) => Path.Combine(UsersDirectory, name);
+
+    public ClusterPlan ReadPlan() => ClusterPlan.Of(UserFiles.ReadSettings(PlanFile));
+
+    /// <summary>Creates the folder. With an earlier one, the certificates of its applications stay valid.</summary>
+    public void Create(ClusterPlan plan, ClusterFolder? earlier) => UserFiles.Use(() =>
+    {
+        plan.Validate();
+        earlier?.Check(plan);
+        if (Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any())
+        {
+            throw new IOException($"{path} is not empty; name a new folder, or run synod setup update");
+        }
+        PrivateFiles.CreateDirectory(path);
+        if (earlier is null)
+        {
+            Authority.Create(DateTimeOffset.UtcNow, TimeSpan.FromDays(CertsCommand.AuthorityDays));
+        }
+        else
+        {
+            CopyAll(earlier.CertificatesDirectory, CertificatesDirectory);
+            earlier.Users().ForEach(user => PrivateFiles.CreateDirectory(FolderOfUser(user)));
+        }
+        Write(plan, renews: earlier is not null);
+    });
+
+    /// <summary>Finds what would stop <see cref="Write"/>, before a command changes the cluster.</summary>
+    public void Check(ClusterPlan plan)
+    {
+        plan.Validate();
+        foreach (var member in plan.Members.Where(member => !HasCertificate(member)))
+        {
+            CheckIssue(member.Name, [member.Host]);
+        }
+    }
+
+    /// <summary>Finds what would stop <see cref="AddUser"/>, before a command changes the cluster.</summary>
+    public void CheckUser(string name)
+    {
+        ReadPlan().Validate();
+        CheckIssue(name, []);
+    }
+
+    /// <summary>Stores the plan, and writes all that follows from it.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="renews">Whether the members and root get new certificates even if they have fitting ones.</param>
+    public void Write(ClusterPlan plan, bool renews = false)
+    {
+        Check(plan);
+        UserFiles.WriteSettings(PlanFile, Generated, plan.ToFile());
+        foreach (var member in plan.Members)
+        {
+            if (renews || !HasCertificate(member))
+            {
+                Renew(member);
+            }
+            var folder = FolderOfMember(member.Name);
+            var settings = plan.SettingsOf(member);
+            UserFiles.WriteSettings(Path.Combine(folder, Installation.SettingsName), Generated, settings);
+            UserFiles.Write(Path.Combine(folder, Installation.UnitName), Installation.ReadUnit());
+            UserFiles.Write(Path.Combine(folder, Installation.PathsName), Installation.PathsOf(settings));
+            UserFiles.CopyInto(Path.Combine(folder, "certs"), [.. FilesOf(member.Name), Authority.RevocationFile]);
+        }
+        if (renews || !File.Exists(Authority.CertificateFileOf(AccessState.Root)))
+        {
+            Issue(AccessState.Root, []);
+        }
+        UserFiles.WriteSettings(
+            Path.Combine(path, Profile.FileName), Generated, plan.ProfileOf(AccessState.Root, "certs/"));
+        Users().ForEach(user => WriteUser(user, plan));
+    }
+
+    /// <summary>Writes the folder of a user. It keeps a certificate that exists.</summary>
+    public void AddUser(string name)
+    {
+        if (!File.Exists(Authority.CertificateFileOf(name)))
+        {
+            Issue(name, []);
+        }
+        WriteUser(name, ReadPlan());
+    }
+
+    /// <summary>Deletes the files of a member or user that has left, so that its name gets a new key.</summary>
+    /// <returns>Whether it had a folder.</returns>
+    public bool Forget(string name, bool isMember) => UserFiles.Use(() =>
+    {
+        var folder = isMember ? FolderOfMember(name) : FolderOfUser(name);
+        if (!IsName(name) || name == AccessState.Root || !Directory.Exists(folder))
+        {
+            return false;
+        }
+        Directory.Delete(folder, recursive: true);
+        File.Delete(Authority.KeyFileOf(name));
+        File.Delete(Authority.CertificateFileOf(name));
+        return true;
+    });
+
+    private static void CopyAll(string source, string target)
+    {
+        UserFiles.CopyInto(target, Directory.GetFiles(source));
+        foreach (var below in Directory.GetDirectories(source))
+        {
+            CopyAll(below, Path.Combine(target, Path.GetFileName(below)));
+        }
+    }
+
+    private List<string> Users() => !Directory.Exists(UsersDirectory) ? [] :
+    [
+        .. UserFiles.Use(new DirectoryInfo(UsersDirectory).GetDirectories).Select(static each => each.Name)
+            .Where(name => File.Exists(Authority.CertificateFileOf(name))),
+    ];
+
+    private void WriteUser(string name, ClusterPlan plan)
+    {
+        var folder = FolderOfUser(name);
+        UserFiles.CopyInto(folder, FilesOf(name));
+        UserFiles.WriteSettings(Path.Combine(folder, Profile.FileName), Generated, plan.ProfileOf(name, ""));
+    }
+
+    private string[] FilesOf(string name) =>
+        [Authority.AuthorityFile, Authority.CertificateFileOf(name), Authority.KeyFileOf(name)];
+
+    private bool HasCertificate(PlannedMember member) => HostsOf(member.Name).Contains(member.Host);
+
+    /// <summary>The certificate keeps further hosts that the operator has given it, such as a load balancer.</summary>
+    private void Renew(PlannedMember member) => Issue(
+        member.Name, HasCertificate(member) ? HostsOf(member.Name) : CertsCommand.HostsIn($"={member.Host}"));
+
+    private string[] HostsOf(string name) => UserFiles.Use<string[]>(() =>
+    {
+        if (!File.Exists(Authority.CertificateFileOf(name)))
+        {
+            return [];
+        }
+        using var certificate = X509CertificateLoader.LoadCertificateFromFile(Authority.CertificateFileOf(name));
+        return
+        [
+            .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
+                static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}"))),
+        ];
+    });
+
+    private void CheckIssue(string name, string[] hosts)
+    {
+        if (!IsName(name))
+        {
+            throw new UserErrorException([$"\"{name}\": {NameRule}"]);
+        }
+        if (!File.Exists(Authority.KeyFileOf("ca")))
+        {
+            throw new UserErrorException([$"{name} needs a certificate, but {Authority.KeyFileOf("ca")} is missing"]);
+        }
+        UserFiles.Use(() => EarlierCertificate.Check(Authority, name, hosts));
+    }
+
+    private void Issue(string name, string[] hosts) => UserFiles.Use(
+        () => Authority.Issue(name, hosts, DateTimeOffset.UtcNow, TimeSpan.FromDays(CertsCommand.CertificateDays)));
+}

@@ -1,0 +1,185 @@
+using System.Text.Json.Nodes;
+using Synod.Client.Etcd;
+using Synod.KeyValue.Access;
+using Synod.Protocol.Etcd;
+using Synod.Server.Actions;
+using Synod.Server.CommandLine;
+using Synod.Server.Setup;
+
+namespace Synod.Server.Users;
+
+/// <summary>What a command gives to a user, or takes from it.</summary>
+internal sealed record UserRights(List<Permission> Permissions, string[] Buckets, string[] Roles);
+
+/// <summary>The commands <c>synod user</c>. A repeated command completes an interrupted one.</summary>
+/// <param name="calls">The cluster.</param>
+/// <param name="report">Receives the results.</param>
+/// <param name="folder">Issues certificates; null without the operator's profile.</param>
+internal sealed class UserActions(ClusterCalls calls, AccessReport report, ClusterFolder? folder)
+{
+    public const string BackupRole = "backup";
+
+    private readonly AccessClient _access = new(calls);
+
+    /// <summary>Without a password, a new user gets a random one.</summary>
+    public async Task AddAsync(string name, UserRights rights, string? password)
+    {
+        folder?.CheckUser(name);
+        var known = await _access.RolesAsync().ConfigureAwait(false);
+        if (rights.Roles.Except([.. known, AccessState.Root, BackupRole]).FirstOrDefault() is { } unknown)
+        {
+            throw new UserErrorException(
+                $"there is no role {unknown}; create it with synod role add", SynodCommandLine.ExitCodeFailure);
+        }
+        var buckets = rights.Buckets;
+        if (!await _access.IsEnabledAsync().ConfigureAwait(false))
+        {
+            report.Note("authentication is off, so every client may do everything until synod auth enable"
+                + (buckets.Length > 0 ? ". Then repeat this command for the bucket and its access key" : ""));
+            buckets = [];
+        }
+        foreach (var bucket in buckets)
+        {
+            await calls.AdministerS3Async("buckets/create", ("name", bucket)).ConfigureAwait(false);
+        }
+        var chosen = password ?? Passwords.Create();
+        var isNew = await _access.AddUserAsync(name, chosen).ConfigureAwait(false);
+        var facts = new JsonObject { ["user"] = name, ["changed"] = isNew };
+        if (!isNew)
+        {
+            report.Note($"{name} exists, and keeps its password; synod user password sets a new one");
+        }
+        else if (password is null)
+        {
+            facts["password"] = chosen;
+        }
+        try
+        {
+            var isGranted = await GrantAsync(name, rights).ConfigureAwait(false);
+            facts["changed"] = isNew || isGranted;
+            if (buckets.Length > 0)
+            {
+                await AddAccessKeyAsync(name, facts).ConfigureAwait(false);
+            }
+            if (folder is not null)
+            {
+                folder.AddUser(name);
+                facts["profile"] = folder.FolderOfUser(name);
+            }
+            await DescribeAsync(name, facts).ConfigureAwait(false);
+        }
+        finally
+        {
+            report.Print(facts); // Also after a failure, because no later command can show the secrets.
+        }
+    }
+
+    public async Task RevokeAsync(string name, UserRights rights)
+    {
+        var isChanged = await _access.RevokeRolesAsync(name, rights.Roles).ConfigureAwait(false);
+        isChanged |= await _access.RevokePermissionsAsync(OwnRoleOf(name), rights.Permissions).ConfigureAwait(false);
+        var facts = new JsonObject { ["user"] = name, ["changed"] = isChanged };
+        await DescribeAsync(name, facts).ConfigureAwait(false);
+        report.Print(facts);
+    }
+
+    public async Task SetPasswordAsync(string name, string? password)
+    {
+        var chosen = password ?? Passwords.Create();
+        var facts = new JsonObject { ["user"] = name };
+        if (password is null)
+        {
+            facts["password"] = chosen;
+        }
+        try
+        {
+            await _access.SetPasswordAsync(name, chosen).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or EtcdException { Outcome: RequestOutcome.Unknown })
+        {
+            report.Print(facts); // Otherwise root could be left with a password that it has never seen.
+            throw;
+        }
+        report.Print(facts);
+        report.Note($"the logins and S3 access keys of {name} have ended; its certificates stay valid");
+    }
+
+    public async Task RemoveAsync(string name)
+    {
+        // The role goes first. Otherwise a later user with this name could inherit it after an interruption.
+        var isChanged = await _access.RemoveRoleAsync(OwnRoleOf(name)).ConfigureAwait(false);
+        isChanged |= await _access.RemoveUserAsync(name).ConfigureAwait(false);
+        report.Print(new JsonObject { ["user"] = name, ["changed"] = isChanged });
+        var hadFolder = folder?.Forget(name, isMember: false);
+        if (hadFolder == true)
+        {
+            report.Note($"its certificate would fit a later user with this name, so run: synod certs revoke {name}");
+        }
+    }
+
+    public async Task ListAsync()
+    {
+        foreach (var name in await _access.UsersAsync().ConfigureAwait(false))
+        {
+            var facts = new JsonObject { ["user"] = name };
+            await DescribeAsync(name, facts).ConfigureAwait(false);
+            report.Print(facts);
+        }
+    }
+
+    /// <summary>The prefix keeps a user named like a role, such as backup, from getting that role.</summary>
+    private static string OwnRoleOf(string user) => $"user:{user}";
+
+    private async Task<bool> GrantAsync(string name, UserRights rights)
+    {
+        var roles = rights.Roles.ToList();
+        var isChanged = false;
+        if (name == AccessState.Root)
+        {
+            roles.Add(AccessState.Root);
+        }
+        if (roles.Contains(BackupRole))
+        {
+            await _access.AddRoleAsync(BackupRole, []).ConfigureAwait(false);
+        }
+        if (rights.Permissions.Count > 0)
+        {
+            isChanged = await _access.AddRoleAsync(OwnRoleOf(name), rights.Permissions).ConfigureAwait(false);
+            roles.Add(OwnRoleOf(name));
+        }
+        isChanged |= await _access.GrantRolesAsync(name, roles).ConfigureAwait(false);
+        return isChanged;
+    }
+
+    /// <summary>Creates a key unless the user has a valid one.</summary>
+    private async Task AddAccessKeyAsync(string name, JsonObject facts)
+    {
+        var keys = await calls.AdministerS3Async("access-keys/list", ("user", name)).ConfigureAwait(false);
+        if (keys.Split('\n').Any(static line => line.Split('\t') is [_, _, "valid", ..]))
+        {
+            return;
+        }
+        var created = await calls.AdministerS3Async("access-keys/create", ("user", name)).ConfigureAwait(false);
+        facts["changed"] = true;
+        foreach (var line in created.Split('\n'))
+        {
+            if (line.Split('=', 2) is [var key, var value])
+            {
+                facts[key] = value;
+            }
+        }
+    }
+
+    private async Task DescribeAsync(string name, JsonObject facts)
+    {
+        var roles = await _access.RolesOfAsync(name).ConfigureAwait(false);
+        List<string> permissions = roles.Contains(AccessState.Root) ? ["everything"] : [];
+        foreach (var role in roles.Except([AccessState.Root]))
+        {
+            var granted = await _access.PermissionsOfAsync(role).ConfigureAwait(false);
+            permissions.AddRange(granted.Select(GrantOptions.Describe));
+        }
+        facts["roles"] = AccessReport.ListOf(roles);
+        facts["permissions"] = AccessReport.ListOf(permissions.Distinct());
+    }
+}

@@ -1,0 +1,115 @@
+using Synod.Protocol.Etcd;
+using Synod.Server.CommandLine;
+using Synod.Server.Setup;
+
+namespace Synod.Server.Tests.Setup;
+
+[Trait("Category", "Slow")]
+public sealed class FolderTests : CommandTest
+{
+    private const string New = "setup new ~/prod n1=127.0.0.1 n2=::1 n3=n3.invalid --serve redis,s3,zodb,zookeeper";
+
+    [Fact]
+    public async Task A_folder_has_only_its_own_key_and_only_joins()
+    {
+        await SucceedAsync(New);
+
+        var keys = Directory.GetFiles(PathOf("prod/members/n3"), "*.key", SearchOption.AllDirectories);
+        Assert.Equal("n3.key", Path.GetFileName(Assert.Single(keys)));
+        var settings = SettingsOf("prod", "n3");
+        Assert.Equal(("existing", "true"), (settings["initial-cluster-state"], settings["require-auth"]));
+        Assert.DoesNotContain(new Installation("n3", settings).Commands(), words => words.Contains("init"));
+        await FailAsync(New, "is not empty");
+    }
+
+    [Theory]
+    [InlineData("n1", "NAME=HOST")]
+    [InlineData("root=127.0.0.1", "is not ca or root")]
+    [InlineData("../n1=127.0.0.1", "a name has")]
+    [InlineData("n1=http://127.0.0.1:2380", "https:")]
+    [InlineData("n1=0.0.0.0", "the host of the member")]
+    [InlineData("n1=127.0.0.1 N1=127.0.0.2", "a name of its own")]
+    [InlineData("n1=127.0.0.1 n2=127.0.0.1", "127.0.0.1:2380")]
+    [InlineData("n1=127.0.0.1 --serve zeromq", "is none of")]
+    [InlineData("n1=127.0.0.1 --set require-auth=false", "cannot be set")]
+    [InlineData("n1=127.0.0.1 --set log-levl=warn", "is not a setting")]
+    [InlineData("n1=127.0.0.1 --set log-level=loud", "is none of")]
+    [InlineData("n1=127.0.0.1 --set data-dir=data", "a full path")]
+    public async Task A_mistake_writes_nothing(string words, string reason)
+    {
+        await FailAsync($"setup new ~/prod {words}", reason);
+        Assert.False(Directory.Exists(PathOf("prod")));
+    }
+
+    [Fact]
+    public async Task An_update_keeps_the_keys_unless_it_renews()
+    {
+        const string Key = "prod/members/n2/certs/n2.key";
+        await SucceedAsync(New);
+        var before = Read(Key);
+
+        await SucceedAsync("setup update --profile ~/prod --set log-format=json");
+        Assert.Equal(before, Read(Key));
+        await SucceedAsync("setup update --profile ~/prod --renew");
+        Assert.NotEqual(before, Read(Key));
+        Assert.Equal("json", SettingsOf("prod", "n1")["log-format"]);
+    }
+
+    [Fact]
+    public async Task A_restore_keeps_the_authority_and_does_not_install_over_an_old_member()
+    {
+        await SucceedAsync(New);
+        await SucceedAsync("setup new ~/next n1=127.0.0.9 --from ~/prod");
+
+        Assert.Equal(Read("prod/certs/ca.crt"), Read("next/members/n1/certs/ca.crt"));
+        Assert.Equal("rediss://127.0.0.9:6379", SettingsOf("next", "n1")["listen-redis-urls"]);
+        var again = new Installation("n1", SettingsOf("prod", "n1")) { Present = SettingsOf("prod", "n1") };
+        Assert.NotEmpty(again.Commands());
+        Assert.Throws<UserErrorException>((again with { Settings = SettingsOf("next", "n1") }).Commands);
+        Assert.Throws<UserErrorException>((again with { Founding = ["init"] }).Commands);
+    }
+
+    [Fact]
+    public async Task The_folders_follow_a_replacement()
+    {
+        await SucceedAsync("setup new ~/prod n1=127.0.0.1");
+        var folders = new MemberFolders(new ClusterFolder(PathOf("prod")), TextWriter.Null);
+        Member[] both =
+        [
+            new() { Name = "n1", PeerURLs = { "https://127.0.0.1:2380" } },
+            new() { Name = "n5", PeerURLs = { "https://127.0.0.5:3380" } },
+        ];
+
+        folders.Placed(both, "n5");
+        Assert.StartsWith("n1=", SettingsOf("prod", "n5")["initial-cluster"], StringComparison.Ordinal);
+        folders.Removed(both, "n1");
+        Assert.Equal("https://127.0.0.5:3379", UserFiles.ReadSettings(PathOf("prod/profile.yaml"))["endpoints"]);
+        Assert.False(Directory.Exists(PathOf("prod/members/n1")));
+    }
+
+    [Theory]
+    [InlineData("endpoint: 127.0.0.1:1", "status", "endpoint is none of")]
+    [InlineData("user: a:b", "del k", "has no endpoints")]
+    [InlineData("endpoints: 127.0.0.1:1", "register get k", "has no redis-endpoints")]
+    [InlineData("endpoints: 127.0.0.1:1", "objects export ~/file", "has no zeo-endpoints")]
+    [InlineData("endpoints: 127.0.0.1:1", "get k --user ann", "without a terminal")]
+    public async Task An_incomplete_profile_does_not_fall_back_to_a_default(string text, string line, string reason)
+    {
+        await File.WriteAllTextAsync(PathOf("own.yaml"), text);
+        await FailAsync($"{line} --profile ~/own.yaml", reason);
+    }
+
+    [Fact]
+    public async Task The_help_has_one_short_line_for_each_command()
+    {
+        var lines = (await SucceedAsync("--help")).Split('\n');
+        Assert.All(SynodCommandLine.BuildRoot().Subcommands, command => Assert.InRange(
+            Assert.Single(lines, line => line.StartsWith($"  {command.Name} ", StringComparison.Ordinal)).Length,
+            20, 80));
+    }
+
+    private string Read(string file) => File.ReadAllText(PathOf(file));
+
+    private Dictionary<string, string> SettingsOf(string cluster, string member) =>
+        UserFiles.ReadSettings(PathOf($"{cluster}/members/{member}/synod.yaml"));
+}

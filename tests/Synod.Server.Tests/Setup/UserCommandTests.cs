@@ -1,0 +1,114 @@
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Hosting;
+using Synod.KeyValue;
+using Synod.Server.Tests.Apis;
+
+namespace Synod.Server.Tests.Setup;
+
+[Trait("Category", "Slow")]
+public sealed class UserCommandTests : CommandTest
+{
+    private const string Root = " --profile ~/prod --timeout 60";
+    private const string Shop = " --profile ~/prod/users/shop --timeout 60";
+
+    [Fact]
+    public async Task One_repeatable_command_gives_an_application_its_rights_and_no_others()
+    {
+        const string Add = "user add shop --prefix shop/ --bucket photos --json" + Root;
+        var port = TestPorts.Take(4);
+        await using var host = await FoundAsync(port);
+
+        var first = JsonNode.Parse(await SucceedAsync(Add))!;
+        var revision = host.Store.State.Store.Access.Revision;
+        var second = JsonNode.Parse(await SucceedAsync(Add))!;
+
+        Assert.Equal((true, false), ((bool)first["changed"]!, (bool)second["changed"]!));
+        Assert.Null(second["password"] ?? second["aws_secret_access_key"]);
+        Assert.Equal(revision, host.Store.State.Store.Access.Revision);
+        var login = $" --profile ~/prod --user shop:{first["password"]}";
+        Assert.Matches($"^{first["aws_access_key_id"]}\t[^\n]*\n$", await SucceedAsync("access-key list" + login));
+        await FailAsync("access-key create --for root" + login, "Only the role root");
+        await SucceedAsync($"access-key revoke {first["aws_access_key_id"]} --profile ~/prod");
+        await SucceedAsync("put shop/a 1" + Shop);
+        await FailAsync("put other 1" + Shop, "permission denied");
+        await FailAsync("user add shop --role root" + Shop, "permission denied");
+        await SucceedAsync("role add readers --all-data --read-only" + Root);
+        await SucceedAsync("user add shop --role readers" + Root);
+        await SucceedAsync("user revoke shop --prefix shop/" + Root);
+        await SucceedAsync("get other" + Shop);
+        await FailAsync("put shop/a 2" + Shop, "permission denied");
+        await SucceedAsync("user remove shop" + Root);
+        await SucceedAsync("user remove shop" + Root);
+
+        await FailAsync("user add typo --role reader" + Root, "there is no role");
+        await FailAsync("user add typo --bucket UPPER" + Root, "small letters");
+        await FailAsync("user add typo --prefix " + Root, "is empty");
+        await FailAsync("user add n1" + Root, "belongs to a member");
+        Assert.Equal("root", Assert.Single(host.Store.State.Store.Access.Users.Keys));
+        await FailAsync("auth disable" + Root, "requires authentication");
+        await FailAsync($"member add n2 http://127.0.0.1:{TestPorts.Take()}" + Root, "https:");
+        await FailAsync($"status --endpoints 127.0.0.1:{port} --timeout 60", "https://");
+    }
+
+    [Fact]
+    public async Task An_embedded_node_refuses_its_first_anonymous_request()
+    {
+        var options = Embedded(out var at);
+        options.RequireAuth = true;
+        await Assert.ThrowsAsync<NodeStartException>(() => SynodNode.StartAsync(options));
+        options.RootPassword = "secret";
+        await using var node = await SynodNode.StartAsync(options);
+
+        await FailAsync("put k v" + at, "etcdserver");
+        Assert.Empty(await SucceedAsync("get k --user root:secret" + at));
+        await FailAsync("put k v" + at, "this cluster has users");
+    }
+
+    [Fact]
+    public async Task An_open_cluster_is_maintained_and_closed_without_another_tool()
+    {
+        await using var node = await SynodNode.StartAsync(Embedded(out var at));
+        await File.WriteAllTextAsync(PathOf("password"), "secret\r\n");
+        using var http = new HttpClient();
+        using var alarm = new StringContent("""{"action":"ACTIVATE","memberID":1,"alarm":"CORRUPT"}""");
+        using var raised = await http.PostAsync($"{at.Split(' ')[2]}/v3/maintenance/alarm", alarm);
+
+        Assert.Matches("^CORRUPT", await SucceedAsync("alarm list" + at));
+        Assert.Matches("^No alarm", await SucceedAsync("alarm clear" + at));
+        await SucceedAsync("put k 1" + at);
+        await SucceedAsync("compact 2" + at);
+        Assert.Matches("revisions 2 to ", await SucceedAsync("hash" + at));
+        await SucceedAsync("user add root --password-file ~/password" + at);
+        Assert.Matches("readwrite prefix rows/tickets/", await SucceedAsync("user add sue --rows tickets" + at));
+        await SucceedAsync("auth enable" + at);
+        await FailAsync("get k" + at, "this cluster has users");
+        await SucceedAsync("user password root --user root:secret" + at);
+        await FailAsync("get k --user root:secret" + at, "authentication failed");
+    }
+
+    private SynodNodeOptions Embedded(out string flags)
+    {
+        var url = $"http://127.0.0.1:{TestPorts.Take()}";
+        flags = $" --endpoints {url} --timeout 60";
+        return new SynodNodeOptions { DataDirectory = PathOf("data"), ClientUrl = url };
+    }
+
+    private async Task<NodeHost> FoundAsync(int port)
+    {
+        var peer = $"https://127.0.0.1:{port + 1}";
+        await SucceedAsync($"setup new ~/prod n1={peer} --serve s3 --set bcrypt-cost=4");
+        await SucceedAsync("init --config-file ~/prod/members/n1/synod.yaml --data-dir ~/data");
+        var options = NodeWithApis.Read(
+            PathOf("data"), "--config-file", PathOf("prod/members/n1/synod.yaml"), "--listen-peer-urls", peer,
+            "--certs", PathOf("prod/members/n1/certs"), $"--listen-s3-urls=https://127.0.0.1:{port + 3}");
+        var host = await NodeHost.StartAsync(
+            options with { ListenClientUrls = options.AdvertiseClientUrls }, NullLoggerFactory.Instance, Deadline);
+        using var http = new HttpClient();
+        while (await Record.ExceptionAsync(() => http.GetStringAsync($"http://127.0.0.1:{port + 2}/readyz")) != null)
+        {
+            await Task.Delay(20, Deadline);
+        }
+        return host;
+    }
+}
