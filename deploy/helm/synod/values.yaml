@@ -5,12 +5,18 @@ imagePullSecrets: []
 # The number of members. In a running cluster, add or remove the member first: see docs/operate/kubernetes.md.
 members: 3
 
-# An installation founds the cluster during its first hour. Set this if the cluster exists, and after the first start
-# if a tool renders the chart for every change, because each rendering counts as an installation.
+# An installation founds the cluster, until all members are ready. Set this if the cluster exists already.
 founded: false
+
+# Whether the installation founds the cluster from a backup, which you then copy into each pod.
+restore: false
 
 # A secret with tls.crt, tls.key and ca.crt. With it, members and clients need a certificate of that authority.
 tlsSecret: ""
+
+# Serve only users, from the first request. root logs in with its certificate, or with the key password of this secret.
+requireAuth: false
+rootPasswordSecret: ""
 
 storage:
   size: 8Gi

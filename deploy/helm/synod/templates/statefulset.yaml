@@ -1,5 +1,11 @@
 {{- $scheme := include "synod.scheme" . }}
 {{- $host := printf "$(POD_NAME).%s" (include "synod.domain" .) }}
+{{- if and .Values.requireAuth (not (or .Values.tlsSecret .Values.rootPasswordSecret)) }}
+{{- fail "requireAuth needs tlsSecret or rootPasswordSecret, so that root can log in." }}
+{{- end }}
+{{- if and .Values.rootPasswordSecret (not .Values.requireAuth) }}
+{{- fail "rootPasswordSecret needs requireAuth." }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,8 +14,10 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.members }}
-  # No member is ready alone, so they must start together. Updates still replace one at a time.
+  # No member is ready alone, so they must start together.
   podManagementPolicy: Parallel
+  # A rolling update would delete a ready pod although one with a lower number is not ready. See rollout.yaml.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {{- include "synod.labels" . | nindent 6 }}
   template:
@@ -44,18 +52,26 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "synod.labels" . | nindent 14 }}
-      {{- if and .Release.IsInstall (not .Values.founded) }}
-      # The founding ends an hour after the installation, or with the first upgrade. An empty volume then only joins.
+      {{- if not .Values.founded }}
+      # The founding is in a config map, so that its end restarts no pod. An empty volume then only joins.
       initContainers:
         - name: init
           image: {{ .Values.image | quote }}
           command:
             - sh
-            - -c
-            - >-
-              [ `date +%s` -gt {{ now | dateModify "1h" | unixEpoch }} ] || [ -e /var/lib/synod/data/identity ]
-              || exec synod init "$@"
+            - -ec
+            - |
+              if [ -n "$FOUNDING_ENDED" ] || [ -e /var/lib/synod/data/identity ]; then exit; fi
+              if [ "$FOUNDING_BY" = init ]; then exec synod init "$@"; fi
+              if [ "$FOUNDING_BY" = restore ]; then
+                echo "Waiting for /var/lib/synod/backup"
+                until [ -e /var/lib/synod/backup ]; do sleep 1; done
+                trap 'rm /var/lib/synod/backup' EXIT
+                (exec synod restore /var/lib/synod/backup "$@")
+              fi
             - init
+          envFrom:
+            - configMapRef: {name: {{ .Release.Name }}-founding, optional: true}
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/synod/data
@@ -98,6 +114,12 @@ spec:
             {{- end }}
             - --client-cert-auth
             {{- end }}
+            {{- if .Values.requireAuth }}
+            - --require-auth
+            {{- end }}
+            {{- if .Values.rootPasswordSecret }}
+            - --root-password-file=/etc/synod/root/password
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ . | quote }}
             {{- end }}
@@ -133,11 +155,18 @@ spec:
             {{- if .Values.tlsSecret }}
             - {name: tls, mountPath: /etc/synod/tls, readOnly: true}
             {{- end }}
+            {{- if .Values.rootPasswordSecret }}
+            - {name: root, mountPath: /etc/synod/root, readOnly: true}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         {{- if .Values.tlsSecret }}
         - name: tls
           secret: {secretName: {{ .Values.tlsSecret | quote }}, defaultMode: 288} # 0440
+        {{- end }}
+        {{- if .Values.rootPasswordSecret }}
+        - name: root
+          secret: {secretName: {{ .Values.rootPasswordSecret | quote }}, defaultMode: 288}
         {{- end }}
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -1,0 +1,86 @@
+{{- $script := .Files.Get "rollout.sh" }}
+{{- $members := include (print .Template.BasePath "/statefulset.yaml") . }}
+{{- $tasks := dict "rollout" "get" }}
+{{- /* A server-side apply cannot remove the default strategy that the chart 0.4.0 has left, so a hook does that. */}}
+{{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if eq (dig "spec" "updateStrategy" "type" "" $present) "RollingUpdate" }}
+{{- $_ := set $tasks "strategy" "patch" }}
+{{- end }}
+{{- $hook := dict "helm.sh/hook" "pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- range $task, $right := $tasks }}
+{{- $name := printf "%s-%s" $.Release.Name $task }}
+{{- $annotations := eq $task "strategy" | ternary $hook dict }}
+{{- with $ }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}
+  labels: {{- include "synod.labels" . | nindent 4 }}
+  annotations: {{ toJson $annotations }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  labels: {{- include "synod.labels" . | nindent 4 }}
+  annotations: {{ toJson $annotations }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [{{ $right }}], resourceNames: [{{ quote .Release.Name }}]}
+  - {apiGroups: [""], resources: [configmaps], verbs: [patch], resourceNames: [{{ .Release.Name }}-founding]}
+  {{- range $resource, $verb := dict "pods" "get" "pods/eviction" "create" }}
+  - apiGroups: [""]
+    resources: [{{ $resource }}]
+    verbs: [{{ $verb }}]
+    resourceNames:
+      {{- range until (int $.Values.members) }}
+      - {{ $.Release.Name }}-{{ . }}
+      {{- end }}
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}
+  labels: {{- include "synod.labels" . | nindent 4 }}
+  annotations: {{ toJson $annotations }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}
+---
+# Each change of the members gives a new job.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name | trunc 54 }}-{{ print $members $script .Chart.Version | sha256sum | trunc 8 }}
+  labels: {{- include "synod.labels" . | nindent 4 }}
+  annotations: {{ toJson $annotations }}
+spec:
+  backoffLimit: 1000
+  template:
+    metadata:
+      # With the labels of the members, the services and the budget would count this pod.
+      labels: {app.kubernetes.io/name: synod-rollout}
+    spec:
+      serviceAccountName: {{ $name }}
+      restartPolicy: OnFailure
+      imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 8 }}
+      nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
+      tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: rollout
+          image: {{ .Values.image | quote }}
+          command: [sh, -c, {{ $script | quote }}, rollout, {{ .Release.Name | quote }}, {{ $task }}]
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+{{- end }}
+{{- end }}
