@@ -37,6 +37,8 @@
   - href: dotnet/aspire-and-tests.md
 - name: Operate
   items:
+  - href: operate/set-up-a-cluster.md
+  - href: operate/users-and-roles.md
   - href: operate/install-and-run.md
   - href: operate/platforms.md
   - href: operate/configuration.md
