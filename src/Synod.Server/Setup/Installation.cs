@@ -8,16 +8,17 @@ namespace Synod.Server.Setup;
 /// <param name="Settings">The settings in it.</param>
 internal sealed record Installation(string Folder, IReadOnlyDictionary<string, string> Settings)
 {
-    public const string SettingsName = "synod.yaml";
-    public const string UnitName = "synod.service";
+    public const string SettingsName = Service + ".yaml";
+    public const string UnitName = Service + ".service";
     public const string PathsName = "paths.conf";
     public const string SettingsFile = "/etc/synod/" + SettingsName;
     public const string CertificatesDirectory = "/etc/synod/certs";
     public const string DataDirectory = "/var/lib/synod";
     public const string BackupDirectory = "/var/backups/synod";
     public const string Executable = "/opt/synod/synod";
-    public const string User = "synod";
+    public const string User = Service;
 
+    private const string Service = "synod";
     private const string Units = "/etc/systemd/system";
 
     /// <summary>The folder of the running program, if the machine has none installed.</summary>
