@@ -144,7 +144,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     /// same backup, before its first start. With discovery, call it on one instance only. Nothing is written unless the
     /// whole backup is intact.
     /// </summary>
-    /// <param name="backup">What <see cref="BackupAsync"/> has written. The stream must be able to seek.</param>
+    /// <param name="backup">What <see cref="BackupAsync"/> has written.</param>
     /// <param name="options">The settings with which the node will start.</param>
     /// <param name="skippedRevisions">
     /// Leave it null: the first start then takes a revision from the clock, which exceeds all earlier ones. Otherwise

@@ -32,10 +32,10 @@ public static class BackupFile
         new ArchiveReader(backup, progress, cancellationToken).ReadAll(static _ => { });
 
     /// <summary>
-    /// Creates the data directory of one member of a new cluster. Every member needs the same backup. The backup is
-    /// read twice, because nothing is written before all of it is verified.
+    /// Creates the data directory of one member of a new cluster. Every member needs the same backup. After a
+    /// failure, the directory is empty.
     /// </summary>
-    /// <param name="backup">The backup. The stream must be able to seek.</param>
+    /// <param name="backup">The backup. If it can seek, all of it is verified before anything is written.</param>
     /// <param name="options">Name, directory and members of the new cluster.</param>
     /// <param name="skippedRevisions">
     /// The distance between the last saved revision and the first new one. With null, the first start takes a
@@ -78,12 +78,13 @@ public static class BackupFile
         var skippedRevisions = choices.Bump ?? 0;
         ArgumentOutOfRangeException.ThrowIfNegative(skippedRevisions);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(skippedRevisions, SkippedRevisionsMax);
-        if (!backup.CanSeek)
-        {
-            throw new BackupException("a restore reads the backup twice, so it needs a file and not a pipe");
-        }
         var machine = new LocalMachine();
         NewDirectory.RequireEmpty(machine.Files, options.DataDirectory);
+        if (!backup.CanSeek)
+        {
+            var archive = new ArchiveReader(backup, progress, cancellationToken);
+            return Restoration.RunOnce(machine, options.ToSettings(), archive, choices, options.Standby.Find);
+        }
         var start = backup.Position;
         return Restoration.Run(machine, options.ToSettings(), Open, choices, options.Standby.Find);
 

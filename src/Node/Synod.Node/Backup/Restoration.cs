@@ -31,17 +31,21 @@ internal static class Restoration
         Func<StoreName, StorePlan?> planOf)
     {
         var archive = open();
-        var summary = archive.ReadAll(static _ => { }, choices);
-        var optional = archive.Header.Stores.Skip(1).Select(static store => store.Text).ToList();
-        if (choices.Without.Except(optional).FirstOrDefault() is { } other)
-        {
-            throw new BackupException($"{other} cannot be left out; beside the keys, the backup has "
-                + (optional.Count == 0 ? "no store" : string.Join(", ", optional)));
-        }
-        archive = open();
+        archive.ReadAll(static _ => { }, choices);
+        RequireStores(archive, choices);
+        return RunOnce(machine, settings, open(), choices, planOf);
+    }
+
+    /// <summary>Verifies each record before it uses it. After a failure, the directory is empty again.</summary>
+    public static BackupSummary RunOnce(
+        Machine machine, NodeSettings settings, ArchiveReader archive, RestoreChoices choices,
+        Func<StoreName, StorePlan?> planOf)
+    {
+        BackupSummary? summary = null;
         NewDirectory.Create(machine, settings, choices.Bump, directory => summary = archive.ReadAll(
             store =>
             {
+                RequireStores(archive, choices);
                 // Founders that leave out different stores must refuse each other, like those of different backups.
                 directory.ContentId = archive.Header.Stores.Where(left => choices.Without.Contains(left.Text))
                     .Aggregate(archive.Header.Id, static (id, left) => SplitMix64.Mix(id + left.Number));
@@ -49,6 +53,16 @@ internal static class Restoration
                 StoreKinds.Of(store)!.Restore(store, archive, directory);
             },
             choices));
-        return summary;
+        return summary!;
+    }
+
+    private static void RequireStores(ArchiveReader archive, RestoreChoices choices)
+    {
+        var optional = archive.Header.Stores.Skip(1).Select(static store => store.Text).ToList();
+        if (choices.Without.Except(optional).FirstOrDefault() is { } other)
+        {
+            throw new BackupException($"{other} cannot be left out; beside the keys, the backup has "
+                + (optional.Count == 0 ? "no store" : string.Join(", ", optional)));
+        }
     }
 }
