@@ -110,6 +110,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.store }} is below full strength: {{ $labels.member }} {{ $labels.cause }}. {{ $labels.remedy }}"
+      - alert: SynodBackupOverdue
+        expr: min by (job) (synod_backup_overdue) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has no recent backup. Set --backup-dir, or see synod check."
+      - alert: SynodBackupFails
+        expr: synod_backup_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its scheduled backup. synod check says why."
       - alert: SynodFilesDamaged
         expr: synod_damaged_files_total > 0
         for: 1m

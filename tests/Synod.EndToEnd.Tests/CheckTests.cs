@@ -4,10 +4,10 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 
-/// <summary><c>synod check</c> against real processes. Findings about the machine of the test are left aside.</summary>
+/// <summary><c>synod check</c> against real processes. Findings about backups and the machine are left aside.</summary>
 public sealed class CheckTests(ITestOutputHelper output)
 {
-    private const string OfMachine = "disk_space,disk_slow,slow";
+    private const string LeftAside = "disk_space,disk_slow,slow,no_backup";
 
     [Fact]
     public async Task One_member_lists_the_findings_of_all_and_names_a_member_that_does_not_answer()
@@ -40,6 +40,10 @@ public sealed class CheckTests(ITestOutputHelper output)
         Assert.Equal((1, ""), (anonymous.ExitCode, anonymous.Output));
         Assert.Contains("pass --user", anonymous.Error, StringComparison.Ordinal);
         const string Accepted = "--ignore founding,no_tls";
+        await ExpectAsync(
+            $"--endpoints {secured.First.ClientUrl} --user alice:alice-secret {Accepted}",
+            "authority_key n1, authority_key n2, authority_key n3");
+        File.Delete($"{secured.Files}/ca.key");
         await ExpectAsync($"--endpoints {secured.First.ClientUrl} --user alice:alice-secret {Accepted}", "");
 
         var renewed = secured.Cluster.Nodes[1];
@@ -57,7 +61,7 @@ public sealed class CheckTests(ITestOutputHelper output)
     }
 
     private static async Task<CommandResult> CheckAsync(string options) => await RunningCommand.RunAsync(
-        await SynodExecutable.PathAsync(), ["check", "--ignore", OfMachine, .. options.Split(' ')]);
+        await SynodExecutable.PathAsync(), ["check", "--ignore", LeftAside, .. options.Split(' ')]);
 
     private Task ExpectAsync(string options, string expected) => TestCluster.WaitAsync(expected, async () =>
     {

@@ -3,6 +3,7 @@ using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
+using Synod.KeyValue.Access;
 using Synod.Transport.Tls;
 
 namespace Synod.Api.Console;
@@ -17,6 +18,7 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
     {
         User,
         Permissions,
+        Backup,
         Root,
     }
 
@@ -27,6 +29,9 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
     /// <summary>Like the other one, for a request that checks the permissions of its caller itself.</summary>
     public Task ServeAsync(HttpContext http, Func<AuditClient, Caller, Task> serve) =>
         ServeAsync(http, Need.Permissions, serve);
+
+    public Task ServeBackupAsync(HttpContext http, Func<AuditClient, Task> serve) =>
+        ServeAsync(http, Need.Backup, (client, _) => serve(client));
 
     public async ValueTask<bool> IsUserAsync(HttpContext http)
     {
@@ -60,6 +65,8 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
             { IsUser: false } => (StatusCodes.Status401Unauthorized, "Log in first."),
             { IsRoot: false } when need == Need.Root =>
                 (StatusCodes.Status403Forbidden, "This page needs the role root."),
+            { MayBackUp: false } when need == Need.Backup =>
+                (StatusCodes.Status403Forbidden, $"A backup needs the role root or {AccessState.BackupRole}."),
             _ => null,
         });
     }

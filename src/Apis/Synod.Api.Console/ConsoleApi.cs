@@ -9,7 +9,7 @@ using Synod.Hosting.Http;
 namespace Synod.Api.Console;
 
 /// <summary>
-/// Serves the console at <c>/</c>, the explorer at <c>/learn</c>, and <c>/backup</c>. It changes nothing: the pages
+/// Serves the console at <c>/</c>, the explorer at <c>/learn</c>, and <c>/backup</c>. It changes no data: the pages
 /// read and write keys through the JSON gateway, which checks origins and rights.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -49,11 +49,9 @@ public sealed class ConsoleApi : IHttpApi
     {
         var http = exchange.Http;
         var path = http.Request.Path;
-        return (HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method))
-            && (path.Value is "/" or "/backup" || path.StartsWithSegments("/console")
-                || path.StartsWithSegments("/learn"))
-            ? _limit.ServeAsync(http, TryServePage)
-            : null;
+        var isPage = (HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method))
+            && (path.Value == "/" || path.StartsWithSegments("/console") || path.StartsWithSegments("/learn"));
+        return isPage || BackupPage.Serves(http.Request) ? _limit.ServeAsync(http, TryServePage) : null;
     }
 
     /// <inheritdoc/>
@@ -84,8 +82,8 @@ public sealed class ConsoleApi : IHttpApi
             "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
             "/console/tree" => ServeAsync(http, needsRoot: true, () => TreePage.ServeAsync(http, _node)),
             "/console/tables" => ServeAsync(http, needsRoot: true, () => RowPage.ServeAsync(http, _node.Groups)),
-            "/backup" =>
-                _access.ServeAsync(http, needsRoot: true, client => BackupPage.ServeAsync(http, _node, client)),
+            _ when BackupPage.Serves(http.Request) =>
+                _access.ServeBackupAsync(http, client => BackupPage.ServeAsync(http, _node, client)),
             "/console" => Answers.Redirect(http, "./"), // Relative, because a proxy can add a path.
             "/console/" => Answers.Redirect(http, "../"),
             "/learn" => Answers.Redirect(http, "learn/"),

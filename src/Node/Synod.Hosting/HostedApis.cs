@@ -5,6 +5,7 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
 using Synod.Hosting.Threads;
+using Synod.Hosting.Upkeep;
 using Synod.Node;
 using Synod.Node.Limits;
 using Synod.Node.Machines;
@@ -34,10 +35,12 @@ internal static class HostedApis
         groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
         http.BeforeScrape = life.Health.RefreshAsync;
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup);
-        life.Checkup.HostFacts = metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options))).Read;
+        var upkeep = new HostUpkeep(life, options.Backups, [options.PeerTls, options.ClientTls], audit, metrics);
+        life.Checkup.HostFacts =
+            metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options), upkeep)).Read;
         http.NodePages["/identity"] = new IdentityPage(keys.Node);
         http.NodePages[TimePage.Path] = new TimePage(life.TimeOfDay);
-        var hosted = new HostedNode(keys.Service, http, life, roundTrips)
+        var hosted = new HostedNode(keys.Service, http, life, roundTrips, upkeep.Newest)
         {
             Options = options,
             Authenticator = new Authenticator(keys.Service, options.Authentication, http.Time, setup.Log)

@@ -10,6 +10,7 @@ using Synod.Hosting.Metrics;
 using Synod.Hosting.Relay;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
+using Synod.Hosting.Upkeep;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.Node;
@@ -27,9 +28,17 @@ public sealed class HostedNode
 {
     private readonly NodeLife _life;
     private readonly RoundTripSampler _roundTrips;
+    private readonly NewestBackup _newestBackup;
 
-    internal HostedNode(KeyValueNode node, HttpHost http, NodeLife life, RoundTripSampler roundTrips) =>
-        (Node, Http, _life, _roundTrips) = (node, http, life, roundTrips);
+    internal HostedNode(
+        KeyValueNode node, HttpHost http, NodeLife life, RoundTripSampler roundTrips, NewestBackup newestBackup)
+    {
+        Node = node;
+        Http = http;
+        _life = life;
+        _roundTrips = roundTrips;
+        _newestBackup = newestBackup;
+    }
 
     /// <summary>The node: it executes requests.</summary>
     public KeyValueNode Node { get; }
@@ -108,8 +117,17 @@ public sealed class HostedNode
     internal ContentReport? Content => _life.Health.Content;
 
     /// <inheritdoc cref="NodeHost.BackupAsync"/>
-    public Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default) =>
-        BackupAsync(destination, new AuditClient(Authenticator.Audit, "application", null, ""), cancellationToken);
+    public async Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default)
+    {
+        var began = Http.Time.GetTimestamp();
+        var client = new AuditClient(Authenticator.Audit, "application", null, "");
+        var summary = await BackupAsync(destination, client, cancellationToken).ConfigureAwait(false);
+        if (summary.Warning is null)
+        {
+            CountBackup((int)Http.Time.GetElapsedTime(began).TotalSeconds);
+        }
+        return summary;
+    }
 
     /// <inheritdoc cref="NodeHost.CheckStateAsync"/>
     public Task<NodeState> CheckStateAsync() => Task.Run(async () =>
@@ -149,6 +167,15 @@ public sealed class HostedNode
 
     /// <inheritdoc cref="NodeHealth.ProveAsync"/>
     internal Task<NodeState> ProveAsync() => Task.Run(_life.Health.ProveAsync);
+
+    /// <summary>Notes that a caller has saved a good backup, which began so many seconds ago.</summary>
+    internal void CountBackup(int ageSeconds)
+    {
+        if (_newestBackup.Now is { } now && ageSeconds <= now.Time.ToUnixTimeSeconds())
+        {
+            _newestBackup.Add([now with { Time = now.Time.AddSeconds(-ageSeconds) }]);
+        }
+    }
 
     internal Task<BackupSummary> BackupAsync(Stream destination, AuditClient client, CancellationToken cancellation) =>
         client.RunAsync(

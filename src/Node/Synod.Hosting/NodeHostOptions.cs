@@ -6,6 +6,7 @@ using Synod.Hosting.Stores;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
+using Synod.Node.Backup;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Blobs;
@@ -156,6 +157,9 @@ public sealed record NodeHostOptions
 
     /// <summary>Connects this node with others in the same process; null for connections over the network.</summary>
     internal MemoryNetwork? PeersInMemory { get; init; }
+
+    /// <summary>Null if the node writes no backups by itself.</summary>
+    internal BackupPlan? Backups { get; init; }
 
     /// <summary>Keeps the files of the node in memory; null for the real file system.</summary>
     internal MemoryMedium? FilesInMemory { get; init; }

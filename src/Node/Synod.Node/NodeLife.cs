@@ -32,8 +32,8 @@ internal sealed class NodeLife : IAsyncDisposable
         Drains = parts.Add(new Drains(context, new OwnDrain(context, stores, Proofs, Health)));
         context.Links.Proofs.Standings.Set(
             context.Directory.Record.Node, new(context.Settings.LeaderPriority, IsDrained: false));
-        Checkup = new NodeCheckup(context, stores.Stalls, Health);
         TimeOfDay = new TimeOfDay(context);
+        Checkup = new NodeCheckup(context, stores.Stalls, Health, TimeOfDay);
         context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
         {
             Proofs.RenewIfSlow();
@@ -57,6 +57,9 @@ internal sealed class NodeLife : IAsyncDisposable
     public NodeCheckup Checkup { get; }
 
     public TimeOfDay TimeOfDay { get; }
+
+    /// <summary>Whether the node is ready, has all stores, and writes no backup now.</summary>
+    public bool CanBackUp => _backup.CanBegin;
 
     public KeysStore Keys => Context.Keys;
 

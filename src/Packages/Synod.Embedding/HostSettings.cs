@@ -76,6 +76,7 @@ internal static class HostSettings
             PeersInMemory = options.Network ?? (isAlone ? new MemoryNetwork() : null),
             FilesInMemory = options.Files,
         };
+        host = host with { Backups = BackupSettings.PlanOf(options, host.DataDirectory) };
         if (options.Discovers)
         {
             host = DiscoverySettings.Add(

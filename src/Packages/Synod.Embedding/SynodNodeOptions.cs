@@ -160,6 +160,15 @@ public sealed class SynodNodeOptions
     /// </summary>
     public int LeaderPriority { get; set; }
 
+    /// <summary>The folder for scheduled backups. Members and clusters can share it.</summary>
+    public string? BackupDirectory { get; set; }
+
+    /// <summary>With <see cref="BackupDirectory"/>: when a backup is due, as a cron expression in UTC.</summary>
+    public string BackupSchedule { get; set; } = Node.Backup.BackupPlan.ScheduleDefault;
+
+    /// <summary>With <see cref="BackupDirectory"/>: how many backups of this cluster stay.</summary>
+    public int BackupKeep { get; set; } = Node.Backup.BackupPlan.KeepDefault;
+
     /// <summary>
     /// A backup that the start restores if the data directory is empty and <see cref="Join"/> is off. With
     /// <see cref="Discover"/> it is <c>NAME=FILE</c>: the instance with that name restores it, and the others join.

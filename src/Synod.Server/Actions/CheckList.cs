@@ -2,6 +2,8 @@ using System.Net;
 using System.Text.Json;
 using Grpc.Core;
 using Synod.Client.Etcd;
+using Synod.Node.Checkup;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Actions;
 
@@ -45,6 +47,12 @@ internal sealed class CheckList(
                 await output.WriteLineAsync(Json(finding)).ConfigureAwait(false);
             }
             return ExitCode.Failed;
+        }
+        // An unknown name changes no exit code, because scripts have such names, and a later release can know it.
+        foreach (var name in ignored.Except([.. CheckNames.All, .. all.Select(static finding => finding.Check), ""]))
+        {
+            var hint = NearestNames.To(name, CheckNames.All) is [var near, ..] ? $"; did you mean {near}?" : "";
+            await error.WriteLineAsync($"synod: --ignore: there is no check {name}{hint}").ConfigureAwait(false);
         }
         var findings = all.FindAll(finding => !ignored.Contains(finding.Check));
         foreach (var line in json ? findings.Select(Json) : Lines(findings))

@@ -17,11 +17,19 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     /// <summary>One line for each of the <see cref="Weaknesses"/>.</summary>
     public IReadOnlyList<string?> WeaknessTexts { get; private init; } = [];
 
-    /// <summary>The wrong clocks and slow disks of the cluster; null if its release does not report them.</summary>
+    /// <summary>Wrong clocks, slow disks and failed backups; null if its release does not report them.</summary>
     public JsonElement? Warnings { get; private init; }
 
     /// <summary>One line for each of the <see cref="Warnings"/>.</summary>
     public IReadOnlyList<string?> WarningTexts { get; private init; } = [];
+
+    /// <summary>The newest backup of the cluster; null if its release does not report it.</summary>
+    public JsonElement? Backup { get; private init; }
+
+    public string? BackupText { get; private init; }
+
+    public long? BackupAgeSeconds =>
+        Backup?.GetProperty("ageSeconds") is { ValueKind: JsonValueKind.Number } age ? age.GetInt64() : null;
 
     /// <summary>The shares of the S3 content, or null.</summary>
     public ContentState? Content { get; private init; }
@@ -64,6 +72,8 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
         WeaknessTexts = TextsOf(weak),
         Warnings = page.TryGetProperty("warnings", out var warnings) ? warnings.Clone() : null,
         WarningTexts = TextsOf(warnings),
+        Backup = page.TryGetProperty("backup", out var backup) ? backup.Clone() : null,
+        BackupText = backup.ValueKind == JsonValueKind.Object ? backup.GetProperty("text").GetString() : null,
     };
 
     private static List<string?> TextsOf(JsonElement list) => list.ValueKind != JsonValueKind.Array ? []

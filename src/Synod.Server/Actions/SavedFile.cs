@@ -1,3 +1,4 @@
+using Synod.Hosting.Upkeep;
 using Synod.Storage.Disks;
 
 namespace Synod.Server.Actions;
@@ -51,20 +52,7 @@ internal static class SavedFile
             new FileStream(unfinished, FileMode.Open, FileAccess.Read, FileShare.None, 0, FileOptions.DeleteOnClose)
                 .Dispose();
         }
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.Write,
-            Share = OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None,
-            Options = FileOptions.WriteThrough, // On Linux, Flush does not report a failed sync, but a write does.
-            BufferSize = 4 << 20,
-        };
-        if (!OperatingSystem.IsWindows())
-        {
-            // The file contains every value, including secrets.
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-        return new FileStream(unfinished, options);
+        return SecretFile.Create(unfinished);
     }
 
     // The caller reports the first failure. A file that cannot be deleted usually fails for the same reason.

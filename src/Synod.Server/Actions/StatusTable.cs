@@ -237,6 +237,12 @@ internal sealed class StatusTable(
         {
             yield return $"Warning: {warning}";
         }
+        // The member that has just taken a backup knows it first.
+        if (StatesOf(rows).Where(static state => state.Backup is not null)
+            .MinBy(static state => state.BackupAgeSeconds ?? long.MaxValue)?.BackupText is { } backup)
+        {
+            yield return backup;
+        }
         if (LeaderOf(rows) is { FailuresTolerated: var failures } best)
         {
             yield return failures == 0
@@ -339,6 +345,7 @@ internal sealed class StatusTable(
         json.WriteNumber("leaderPriority", state.LeaderPriority);
         WriteIfKnown("weaknesses", state.Weaknesses);
         WriteIfKnown("warnings", state.Warnings);
+        WriteIfKnown("backup", state.Backup);
         WriteIfKnown("content", state.Content?.Json);
 
         void WriteIfKnown(string name, JsonElement? value)

@@ -4,13 +4,14 @@ using System.Text.Json;
 using Synod.Client.Etcd;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Http;
+using Synod.KeyValue.Access;
 using Synod.Server.Actions;
 
 namespace Synod.Server.Archives;
 
 /// <summary>
 /// Fetches a backup from the first member that can write one, and verifies it while it arrives. An interrupted backup
-/// begins again.
+/// begins again, unless it goes to a pipe.
 /// </summary>
 internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredentials credentials, ProgressLine line)
 {
@@ -30,6 +31,9 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
     private readonly Queue<Uri> _endpoints = new(endpoints);
     private readonly EndpointCheck _check = new(endpoints, AnswerTimeout, credentials);
 
+    /// <summary>The member that has last begun to send, and the timestamp of the request.</summary>
+    private (Uri Endpoint, long AskedAt)? _source;
+
     /// <exception cref="BackupException">No member has sent a whole backup.</exception>
     public async Task<BackupSummary> RunAsync(Stream file, CancellationToken cancellation)
     {
@@ -42,12 +46,37 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
                 return await FetchAsync(file, patience, cancellation).ConfigureAwait(false);
             }
             // A backup that is too slow would delay the writes again.
-            catch (BackupException e) when (e is { WasInterrupted: true, WasTooSlow: false } && attempt < AttemptsMax)
+            catch (BackupException e) when (
+                e is { WasInterrupted: true, WasTooSlow: false } && attempt < AttemptsMax && file.CanSeek)
             {
                 line.Restart($"synod: the backup begins again after attempt {attempt} of {AttemptsMax}: {e.Message}");
+                _source = null;
                 file.Position = 0;
                 file.SetLength(0);
             }
+        }
+    }
+
+    /// <summary>Tells the member that its backup is saved, so that the status counts it.</summary>
+    /// <returns>Why that has failed, or null.</returns>
+    public async Task<string?> ConfirmAsync(CancellationToken cancellation)
+    {
+        var (endpoint, askedAt) = _source!.Value;
+        using var client = new EtcdClient([endpoint], AnswerTimeout, credentials: credentials);
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        silence.CancelAfter(AnswerTimeout);
+        try
+        {
+            var path = $"/backup/saved?age={(int)Stopwatch.GetElapsedTime(askedAt).TotalSeconds}";
+            using var response = await client.PostAsync(path, [], silence.Token).ConfigureAwait(false);
+            // Release 0.4.0 lacks the page, and its status shows no backups.
+            return response.IsSuccessStatusCode || response.StatusCode == HttpStatusCode.NotFound
+                ? null
+                : await ReasonAsync(response, silence.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is EtcdException or HttpRequestException or OperationCanceledException)
+        {
+            return e.Message;
         }
     }
 
@@ -82,9 +111,11 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
             try
             {
                 await _check.AdmitAsync(endpoint, silence.Token).ConfigureAwait(false);
+                var askedAt = Stopwatch.GetTimestamp();
                 using var response = await client.GetAsync("/backup", silence.Token).ConfigureAwait(false);
                 if (response.IsSuccessStatusCode)
                 {
+                    _source = (endpoint, askedAt);
                     var body = await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false);
                     using var copying = new CopyingStream(body, file, silence);
                     return BackupFile.Verify(
@@ -97,7 +128,7 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
             {
                 refusals.Add(e.Message);
             }
-            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested && file.Position == 0)
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested && _source is null)
             {
                 refusals.Add($"{endpoint.Authority}: no answer in time");
             }
@@ -116,7 +147,7 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
     {
         if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
         {
-            return "a backup needs a user with the role root (--user NAME:PASSWORD)";
+            return $"a backup needs a user with the role root or {AccessState.BackupRole} (--user NAME:PASSWORD)";
         }
         if (response.StatusCode == HttpStatusCode.NotFound)
         {

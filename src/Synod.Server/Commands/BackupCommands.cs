@@ -17,10 +17,13 @@ namespace Synod.Server.Commands;
 /// </summary>
 internal static class BackupCommands
 {
+    private const string SourceHelp = "The file of synod backup, or - for standard input.";
+
     private const string BackupExamples = """
         Examples:
           synod backup monday.backup --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379
           synod backup verify monday.backup
+          synod backup - | age -R recipients.txt > monday.backup.age
 
         The file has keys, leases, users, Redis keys, ZODB databases and S3 objects, in clear text.
         synod restore creates a cluster from it. For an application with an embedded node, the endpoint is its
@@ -39,7 +42,11 @@ internal static class BackupCommands
     public static Command Backup()
     {
         // It is optional only for the parser, which would otherwise want it before "verify" too.
-        var file = new Argument<string>("file") { Description = "The new file.", Arity = ArgumentArity.ZeroOrOne };
+        var file = new Argument<string>("file")
+        {
+            Description = "The new file, or - for standard output.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var endpoints = ClientCommands.EndpointsOption();
         var force = new Option<bool>("--force") { Description = "Replace the file if it exists." };
         var command = new Command("backup", "Save all stores of a running cluster to one file.")
@@ -53,18 +60,27 @@ internal static class BackupCommands
             var path = UserPath.Resolve(
                 parsed.GetValue(file) ?? throw new UserErrorException(["name the new file: synod backup FILE"]));
             var login = credentials.Read(parsed);
-            var summary = await RunAsync(parsed, "no backup was saved", line => SavedFile.WriteAsync(
-                path, parsed.GetValue(force), DirectorySync.Run, stream =>
-                    new BackupDownload(parsed.GetRequiredValue(endpoints), login, line).RunAsync(stream, cancellation)))
-                .ConfigureAwait(false);
-            return Print(parsed, summary, $"Saved and verified {path}.");
+            var error = parsed.InvocationConfiguration.Error;
+            var summary = await RunAsync(parsed, "no backup was saved", async line =>
+            {
+                var download = new BackupDownload(parsed.GetRequiredValue(endpoints), login, line);
+                var saved = await SaveAsync(download, path, parsed.GetValue(force), cancellation).ConfigureAwait(false);
+                if (saved.Warning is null)
+                {
+                    await ConfirmAsync(download, error, cancellation).ConfigureAwait(false);
+                }
+                return saved;
+            }).ConfigureAwait(false);
+            return path == BackupPipe.Name
+                ? Print(parsed, summary, "Verified, and written to standard output.", error)
+                : Print(parsed, summary, $"Saved and verified {path}.");
         });
         return command;
     }
 
     public static Command Restore()
     {
-        var file = new Argument<string>("file") { Description = "The file of synod backup." };
+        var file = new Argument<string>("file") { Description = SourceHelp };
         var without = new Option<string[]>("--without")
         {
             Description = "Give up this store, named as synod backup verify lists it. Repeat it for further stores.",
@@ -92,6 +108,11 @@ internal static class BackupCommands
 
                 void Show(BackupProgress at)
                 {
+                    if (!stream.CanSeek)
+                    {
+                        line.Show($"writing {at.Store}", at.Bytes, at.BytesEstimated);
+                        return;
+                    }
                     (verified, last) = (at.Bytes <= last ? stream.Length : verified, at.Bytes);
                     line.Show(
                         $"{(verified == 0 ? "verifying" : "writing")} {at.Store}", verified + last, 2 * stream.Length);
@@ -107,26 +128,59 @@ internal static class BackupCommands
 
     private static Command Verify()
     {
-        var file = new Argument<string>("backup") { Description = "The file of synod backup." };
+        var file = new Argument<string>("backup") { Description = SourceHelp };
         var command = new Command("verify", "Check that a backup is whole, and list its stores.") { file };
         command.SetAction(async (parsed, cancellation) =>
         {
             var path = UserPath.Resolve(parsed.GetRequiredValue(file));
-            var summary = await ReadAsync(parsed, path, path, (stream, line) => BackupFile.Verify(
+            var name = path == BackupPipe.Name ? "The input" : path;
+            var summary = await ReadAsync(parsed, path, name, (stream, line) => BackupFile.Verify(
                 stream, at => line.Show(at.Store, at.Bytes, stream.CanSeek ? stream.Length : at.BytesEstimated),
                 cancellation)).ConfigureAwait(false);
-            return Print(parsed, summary, $"{path} is complete and undamaged.");
+            return Print(parsed, summary, $"{name} is complete and undamaged.");
         });
         return command;
+    }
+
+    private static async Task<BackupSummary> SaveAsync(
+        BackupDownload download, string path, bool force, CancellationToken cancellation)
+    {
+        if (path == BackupPipe.Name)
+        {
+            using var pipe = BackupPipe.OpenOutput();
+            return await download.RunAsync(pipe, cancellation).ConfigureAwait(false);
+        }
+        return await SavedFile.WriteAsync(path, force, DirectorySync.Run, file => download.RunAsync(file, cancellation))
+            .ConfigureAwait(false);
+    }
+
+    private static async Task ConfirmAsync(BackupDownload download, TextWriter error, CancellationToken cancellation)
+    {
+        if (await download.ConfirmAsync(cancellation).ConfigureAwait(false) is { } reason)
+        {
+            await error.WriteLineAsync($"synod: the backup is good, but synod status may not count it: {reason}")
+                .ConfigureAwait(false);
+        }
+    }
+
+    private static Stream Open(string path)
+    {
+        if (path == BackupPipe.Name)
+        {
+            return BackupPipe.OpenInput();
+        }
+        if (Directory.Exists(path))
+        {
+            throw new BackupException("this is a directory; name the file of synod backup");
+        }
+        return File.OpenRead(path);
     }
 
     private static Task<BackupSummary> ReadAsync(
         ParseResult parsed, string path, string failure, Func<Stream, ProgressLine, BackupSummary> read) =>
         RunAsync(parsed, failure, line => Task.Run(() =>
         {
-            using var stream = Directory.Exists(path)
-                ? throw new BackupException("this is a directory; name the file of synod backup")
-                : File.OpenRead(path);
+            using var stream = Open(path);
             return read(stream, line);
         }));
 
@@ -145,9 +199,9 @@ internal static class BackupCommands
         }
     }
 
-    private static int Print(ParseResult parsed, BackupSummary summary, string result)
+    private static int Print(ParseResult parsed, BackupSummary summary, string result, TextWriter? output = null)
     {
-        var output = parsed.InvocationConfiguration.Output;
+        output ??= parsed.InvocationConfiguration.Output;
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"Backup of {summary.Began:yyyy-MM-dd HH:mm:ss} UTC, from {summary.Member}:"));

@@ -13,6 +13,8 @@ internal static partial class WindowsConsole
     /// <summary>ENABLE_PROCESSED_OUTPUT and ENABLE_VIRTUAL_TERMINAL_PROCESSING.</summary>
     private const uint EscapeSequences = 0x1 | 0x4;
 
+    public static nint OutputHandle => GetStdHandle(StandardOutput);
+
     /// <summary>Call it before the first use of the console.</summary>
     public static void Prepare()
     {

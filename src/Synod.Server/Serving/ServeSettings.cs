@@ -105,6 +105,7 @@ internal static class ServeSettings
         new(AutoCompactionRetention, "N|TIME",
             "How much history to keep: a number of revisions, or hours or a time like 30m; 0 keeps all. "
             + "[default: 500000 revisions unless Kubernetes compacts, or 1h]"),
+        .. BackupSettings.All,
         new(SnapshotCount, "N",
             "Take a snapshot after this many writes, or after 256 MiB of them. A snapshot above 1 MiB also waits until "
             + "the writes are twice as large as the last one. [default: 100000]"),

@@ -11,7 +11,7 @@ internal static partial class MetricTables
     /// <summary>A metric belongs to the first section whose pattern matches its name.</summary>
     private static readonly (string Heading, string Pattern)[] Sections =
     [
-        ("Health", "^synod_(node|alarms|apply|clock|groups|store_weakened)"),
+        ("Health", "^synod_(node|alarms|apply|backup|clock|groups|store_weakened)"),
         ("Disk", "^synod_(disk|journal|snapshot|damaged)"),
         ("Peers", "^synod_(peer|dropped|malformed|strange)"),
         ("Clients", "^synod_(api|tls|auth|long|zeromq)"),

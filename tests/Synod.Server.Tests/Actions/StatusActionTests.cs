@@ -120,6 +120,14 @@ public sealed class StatusActionTests : ClientCommandTest
     }
 
     [Fact]
+    public async Task Check_names_an_unknown_check_and_keeps_its_exit_code()
+    {
+        await using var server = await TestServer.StartAsync(page: """{"findings":[]}""");
+        Assert.Equal(0, await Actions(server.Endpoint).CheckAsync(json: true, ["", "clock", "no_tsl"], default));
+        Assert.Equal("synod: --ignore: there is no check no_tsl; did you mean no_tls?\n", Error);
+    }
+
+    [Fact]
     public async Task Check_fails_if_the_answer_is_no_list_of_findings()
     {
         await using var server = await TestServer.StartAsync(page: "{}");

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Synod.Hosting;
 using Synod.Hosting.Audit;
@@ -12,7 +13,31 @@ internal static class BackupPage
     private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SlowDrain = TimeSpan.FromMinutes(3);
 
-    public static async Task ServeAsync(HttpContext http, HostedNode node, AuditClient client)
+    public static bool Serves(HttpRequest request) => request
+        is { Path.Value: "/backup", Method: "GET" or "HEAD" } or { Path.Value: "/backup/saved", Method: "POST" };
+
+    public static Task ServeAsync(HttpContext http, HostedNode node, AuditClient client) =>
+        HttpMethods.IsPost(http.Request.Method) ? CountAsync(http, node) : SendAsync(http, node, client);
+
+    /// <summary>Only the client knows whether the bytes that were sent have reached a disk.</summary>
+    private static Task CountAsync(HttpContext http, HostedNode node)
+    {
+        // Without TLS, browsers do not say that a form comes from another site. They always name its origin.
+        if (http.Request.Headers.Origin.Count > 0)
+        {
+            return Answers.Error(http, StatusCodes.Status403Forbidden, "A web page cannot report a backup.");
+        }
+        var text = (string?)http.Request.Query["age"] ?? "0";
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds))
+        {
+            return Answers.Error(http, StatusCodes.Status400BadRequest, "The age must be a whole number of seconds.");
+        }
+        node.CountBackup(seconds);
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+        return Task.CompletedTask;
+    }
+
+    private static async Task SendAsync(HttpContext http, HostedNode node, AuditClient client)
     {
         http.Response.ContentType = "application/octet-stream";
         if (HttpMethods.IsHead(http.Request.Method))

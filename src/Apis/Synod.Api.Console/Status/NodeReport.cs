@@ -21,6 +21,12 @@ internal sealed record NodeReport(
 
     public IReadOnlyList<Finding> Findings { get; init; } = [];
 
+    public int FailuresTolerated { get; init; }
+
+    public BackupAge? Backup { get; init; }
+
+    public Outlook? Outlook { get; init; }
+
     public ContentReport? Content { get; init; }
 
     /// <summary>Reads counters only, so it works without a quorum and delays no request.</summary>
@@ -47,6 +53,9 @@ internal sealed record NodeReport(
         {
             Weaknesses = hosted.Weaknesses,
             Findings = hosted.Findings,
+            FailuresTolerated = state.FailuresTolerated,
+            Backup = hosted.Checkup.Backup,
+            Outlook = hosted.Checkup.Outlook,
             Content = hosted.Content,
         };
     }

@@ -28,4 +28,7 @@ internal enum MemberTopic : byte
 
     /// <summary>The question whether a member can do the work, its probes, and its answer.</summary>
     Proofs = 10,
+
+    /// <summary>Like <see cref="Facts"/>, and those of backups and neglected settings. Since link level 10.</summary>
+    FactsWithUpkeep = 11,
 }

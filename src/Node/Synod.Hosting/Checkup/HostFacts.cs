@@ -2,6 +2,7 @@ using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
+using Synod.Hosting.Upkeep;
 using Synod.Node;
 using Synod.Node.Checkup;
 using Synod.Storage.Disks;
@@ -20,6 +21,7 @@ internal sealed class HostFacts : IDisposable
     private readonly HttpHost _http;
     private readonly NodeTls _tls;
     private readonly string? _plainPeerUrl;
+    private readonly HostUpkeep _upkeep;
     private readonly ITimer _timer;
     private volatile LimitUse[] _sampled = [];
     private volatile string? _refusal;
@@ -29,9 +31,11 @@ internal sealed class HostFacts : IDisposable
     /// <param name="http">Its server.</param>
     /// <param name="tls">Its certificates, which learn here which hosts they must name.</param>
     /// <param name="plainPeerUrl">Its address for peers, if that has no encryption.</param>
-    public HostFacts(NodeLife life, HttpHost http, NodeTls tls, string? plainPeerUrl)
+    /// <param name="upkeep">Its further facts.</param>
+    public HostFacts(NodeLife life, HttpHost http, NodeTls tls, string? plainPeerUrl, HostUpkeep upkeep)
     {
         (_life, _http, _tls, _plainPeerUrl) = (life, http, tls, plainPeerUrl);
+        _upkeep = upkeep;
         tls.Peers?.ExpectHosts(PeerHosts);
         tls.Clients?.ExpectHosts(ClientHosts);
         _timer = http.Time.CreateTimer(_ => Sample(), null, TimeSpan.Zero, SampleEvery);
@@ -48,6 +52,7 @@ internal sealed class HostFacts : IDisposable
             CertificateName = first?.FirstToEnd ?? "",
             CertificateProblem = refusedChange ?? _refusal ?? "",
             Limits = [.. CountedLimits(), .. _sampled],
+            Upkeep = _upkeep.Read(),
         };
     }
 
@@ -106,6 +111,7 @@ internal sealed class HostFacts : IDisposable
         }
         _refusal = refusal;
         _sampled = [.. MeasureHeap(), .. MeasureFiles()];
+        _upkeep.Sample();
         Volatile.Write(ref _isSampling, 0);
     }
 

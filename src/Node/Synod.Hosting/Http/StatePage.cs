@@ -56,6 +56,8 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
             json.WriteEndArray();
             json.WritePropertyName("warnings");
             JsonSerializer.Serialize(json, [.. checkup.Warnings], StateJson.Default.IReadOnlyListFinding);
+            json.WritePropertyName("backup");
+            JsonSerializer.Serialize(json, checkup.Backup, StateJson.Default.BackupAge);
             if (health.Content is { } content)
             {
                 json.WritePropertyName("content");
@@ -94,5 +96,6 @@ internal sealed record CheckAnswer(IReadOnlyList<Finding> Findings);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ContentReport))]
+[JsonSerializable(typeof(BackupAge))]
 [JsonSerializable(typeof(CheckAnswer))]
 internal sealed partial class StateJson : JsonSerializerContext;

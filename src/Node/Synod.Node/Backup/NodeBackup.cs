@@ -11,6 +11,8 @@ internal sealed class NodeBackup(StoreContext context, HostedStores stores, Node
     private readonly string _member = context.Settings.Name;
     private int _isRunning;
 
+    public bool CanBegin => Volatile.Read(ref _isRunning) == 0 && RefusalIn(health.State) is null;
+
     /// <summary>Writes a backup with every write that was acknowledged before this call.</summary>
     /// <exception cref="BackupException">The node is not ready, or a store cannot be read.</exception>
     /// <exception cref="IOException">The destination has failed or stalls.</exception>
@@ -18,15 +20,9 @@ internal sealed class NodeBackup(StoreContext context, HostedStores stores, Node
     {
         // Only a ready node knows all stores of its cluster.
         var state = await health.CheckAsync();
-        if (state.Phase != NodePhase.Ready)
+        if (RefusalIn(state) is { } refusal)
         {
-            throw new BackupException($"a backup needs a member that is ready, but {_member} is {state}");
-        }
-        var keys = context.Keys.Node;
-        if (NodeState.StaysLearner(keys.Membership, keys.Status.Self) && state.Stores.Any(static s => !s.Store.HasLog))
-        {
-            throw new BackupException(
-                $"{_member} is a learner, so it has no registers or S3 objects. Ask a voter");
+            throw new BackupException(refusal);
         }
         if (Interlocked.Exchange(ref _isRunning, 1) == 1)
         {
@@ -46,6 +42,20 @@ internal sealed class NodeBackup(StoreContext context, HostedStores stores, Node
         {
             Volatile.Write(ref _isRunning, 0);
         }
+    }
+
+    private string? RefusalIn(NodeState state)
+    {
+        if (state.Phase != NodePhase.Ready)
+        {
+            return $"a backup needs a member that is ready, but {_member} is {state}";
+        }
+        var keys = context.Keys.Node;
+        if (NodeState.StaysLearner(keys.Membership, keys.Status.Self) && state.Stores.Any(static s => !s.Store.HasLog))
+        {
+            return $"{_member} is a learner, so it has no registers or S3 objects. Ask a voter";
+        }
+        return null;
     }
 
     private async Task<BackupSummary> WriteAsync(ArchiveWriter archive, List<StoreName> names)

@@ -18,6 +18,8 @@ internal static class CheckRules
 
     public static bool IsSlow(TimeSpan writeTime) => writeTime >= SlowWrite;
 
+    public static bool EndsSoon(MemberFacts facts, DateTimeOffset now) => facts.CertificateEnd - now < RenewBefore;
+
     /// <summary>What hurts already comes first. Findings of the same check follow each other.</summary>
     public static List<Finding> Findings(ClusterFacts cluster)
     {
@@ -29,13 +31,18 @@ internal static class CheckRules
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
+            .. reported.SelectMany(static member => UpkeepRules.OfSettings(member.Name, member.Facts!.Upkeep)),
+            .. UpkeepRules.OfBackup(cluster.Backup),
             .. OfUsers(cluster), .. OfVersions(cluster.Members), .. OfMissingFacts(cluster.Members),
         ];
         return [.. all.GroupBy(static finding => finding.Check).SelectMany(static same => same)];
     }
 
-    /// <summary>The findings that the status shows too: wrong clocks and slow disks.</summary>
-    public static IEnumerable<Finding> Warnings(IReadOnlyList<CheckedMember> members)
+    /// <summary>The findings that the status shows too: wrong clocks, slow disks and failed backups.</summary>
+    public static IEnumerable<Finding> Warnings(IReadOnlyList<CheckedMember> members) =>
+        OfClocksAndDisks(members).Concat(UpkeepRules.OfFailedBackups(members));
+
+    private static IEnumerable<Finding> OfClocksAndDisks(IReadOnlyList<CheckedMember> members)
     {
         var differences = ClockRules.Differences(members);
         foreach (var (member, ahead) in differences)
@@ -108,7 +115,7 @@ internal static class CheckRules
 
     private static IEnumerable<Finding> OfCertificates(string member, MemberFacts facts, DateTimeOffset now)
     {
-        if (facts.CertificateEnd - now < RenewBefore)
+        if (EndsSoon(facts, now))
         {
             var verb = facts.CertificateEnd < now ? "has ended" : "ends";
             yield return new(

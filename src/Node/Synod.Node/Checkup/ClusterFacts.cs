@@ -13,6 +13,8 @@ internal sealed record ClusterFacts(DateTimeOffset Now, IReadOnlyList<CheckedMem
     /// <summary>The number of members that have a vote, or are getting one. Null without a list of members.</summary>
     public int? Voters { get; init; }
 
+    public BackupAge? Backup { get; init; }
+
     public IReadOnlyList<Weakness> Weaknesses { get; init; } = [];
 
     /// <summary>The kinds of the raised alarms, as etcd's tools name them.</summary>

@@ -29,6 +29,8 @@ internal sealed record MemberFacts
     /// <summary>Why its version of the application cannot use a typed state; otherwise empty.</summary>
     public string StateProblem { get; init; } = "";
 
+    public UpkeepFacts Upkeep { get; init; } = UpkeepFacts.None;
+
     public IReadOnlyList<LimitUse> Limits { get; init; } = [];
 
     /// <summary>The voters whose heartbeats do not arrive.</summary>

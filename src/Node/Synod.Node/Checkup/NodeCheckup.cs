@@ -10,7 +10,7 @@ namespace Synod.Node.Checkup;
 /// Collects the facts of this node and of its peers, so that <see cref="CheckRules"/> can decide. It needs no leader,
 /// no disk and no turn of an actor. Any thread may read it.
 /// </summary>
-internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeHealth health)
+internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeHealth health, TimeOfDay time)
 {
     private readonly StateMachineNode _keys = context.Keys.Node;
 
@@ -28,6 +28,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         {
             NeedsLogin = context.Keys.NeedsLogin,
             Voters = _keys.Membership.List?.Members.Count(StrengthRules.ShouldVote),
+            Backup = Backup,
             Weaknesses = health.Weaknesses,
             Duplicates = [.. context.Links.Duplicates.All],
             Alarms =
@@ -39,6 +40,22 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
 
     /// <inheritdoc cref="CheckRules.Warnings"/>
     public IEnumerable<Finding> Warnings => CheckRules.Warnings(Members(OwnFacts()));
+
+    /// <summary>The time of the voters, or that of this node until it knows theirs.</summary>
+    public DateTimeOffset Now =>
+        time.Read() is { } agreed ? DateTimeOffset.FromUnixTimeMilliseconds(agreed) : context.Machine.Time.GetUtcNow();
+
+    public BackupAge Backup
+    {
+        get
+        {
+            var own = HostFacts();
+            var all = Members(own).Select(static member => member.Facts?.Upkeep ?? UpkeepFacts.None);
+            return BackupAge.Of(own.Upkeep.LastBackup?.Time, Now, all);
+        }
+    }
+
+    public Outlook Outlook => Outlook.Of(Members(HostFacts()), context.Machine.Time.GetUtcNow());
 
     public MemberFacts OwnFacts() => HostFacts() with
     {
@@ -82,7 +99,18 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
             () => ClockRules.Differences(Members(own: null)).Select(static each => new Measurement<double>(
                 each.Ahead.TotalSeconds, new KeyValuePair<string, object?>("member", each.Member))),
             description: "How far the clock of each member is ahead of the median of all members.");
+        meter.CreateObservableGauge(
+            "synod_backup_age_seconds", MeasureBackupAge,
+            description: "The age of the newest good backup of the cluster. It is missing while none is known.");
+        meter.CreateObservableGauge(
+            "synod_backup_overdue", () => Backup.IsOverdue ? 1L : 0,
+            description: "1 while the cluster has no backup, or the newest one is too old.");
+        meter.CreateObservableGauge(
+            "synod_backup_failing", () => HostFacts().Upkeep.BackupProblem.Length > 0 ? 1L : 0,
+            description: "1 while the scheduled backups of this member fail.");
     }
+
+    private IEnumerable<Measurement<long>> MeasureBackupAge() => Backup.AgeSeconds is { } age ? [new(age)] : [];
 
     private List<CheckedMember> Members(MemberFacts? own)
     {

@@ -54,6 +54,10 @@ internal sealed class ProofLinks
     public bool IsOlder(NodeId peer) =>
         _levels.TryGetValue((peer, PeerLane.Control), out var level) && level == LinkLevel.Predecessor;
 
+    /// <summary>Whether a peer is connected, and can read the packets of this release.</summary>
+    public bool IsCurrent(NodeId peer) =>
+        _levels.TryGetValue((peer, PeerLane.Control), out var level) && level != LinkLevel.Predecessor;
+
     /// <summary>Sends a question or an answer, also to this node.</summary>
     public void Send(NodeId to, ProofPacket packet)
     {
@@ -70,7 +74,7 @@ internal sealed class ProofLinks
     /// <summary>Sends a packet unless the member is not connected, or could not read it.</summary>
     public void SendIfKnown(NodeId to, ProofPacket packet)
     {
-        if (to == _self || (_levels.ContainsKey((to, PeerLane.Control)) && !IsOlder(to)))
+        if (to == _self || IsCurrent(to))
         {
             Send(to, packet);
         }

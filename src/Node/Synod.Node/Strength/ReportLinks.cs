@@ -68,7 +68,9 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
             {
                 if (hasNews || areFactsDue || peer.ClockOrigin is null)
                 {
-                    Send(id, new ReportPacket(unsound, own ??= facts(), ReadClockFor(peer)));
+                    own ??= facts();
+                    var readable = proofs.IsCurrent(id) ? own : own with { Upkeep = UpkeepFacts.None };
+                    Send(id, new ReportPacket(unsound, readable, ReadClockFor(peer)));
                 }
             }
             wasSound = unsound.Count == 0;

@@ -2,6 +2,7 @@ using Synod.Contracts.Messages;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Node.Backup;
 using Synod.Node.Checkup;
 using Synod.Node.Stores;
 using Synod.Paxos;
@@ -24,12 +25,17 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
     public static ReportPacket? Read(ReadOnlyMemory<byte> packet)
     {
         var r = new ByteReader(packet);
-        if (!r.TryBegin(MemberTopic.Facts))
+        var hasUpkeep = packet.Span is [_, (byte)MemberTopic.FactsWithUpkeep, ..];
+        if (!r.TryBegin(hasUpkeep ? MemberTopic.FactsWithUpkeep : MemberTopic.Facts))
         {
             return null;
         }
         var clock = new ClockReading(Time(ref r), Time(ref r), Time(ref r), Time(ref r));
         var facts = ReadFacts(ref r);
+        if (hasUpkeep)
+        {
+            facts = facts with { Upkeep = ReadUpkeep(ref r) };
+        }
         List<CopyReport> copies = [];
         while (!r.IsAtEnd && copies.Count < SharedLinks.GroupsMax)
         {
@@ -41,14 +47,37 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
     public ReadOnlyMemory<byte> Write()
     {
         var writer = new ByteWriter(512);
-        writer.Begin(MemberTopic.Facts);
+        var hasUpkeep = Facts.Upkeep != UpkeepFacts.None;
+        writer.Begin(hasUpkeep ? MemberTopic.FactsWithUpkeep : MemberTopic.Facts);
         Array.ForEach([Clock.Wall, Clock.SentAt, Clock.Echo, Clock.EchoHeld], time => Write(writer, time));
         Write(writer, Facts);
+        if (hasUpkeep)
+        {
+            Write(writer, Facts.Upkeep);
+        }
         foreach (var copy in Copies)
         {
             WriteCopy(writer, copy);
         }
         return writer.Memory;
+    }
+
+    private static UpkeepFacts ReadUpkeep(ref ByteReader r) => new()
+    {
+        LastBackup = BackupStamp.Parse(r.Text()),
+        BackupAgeMax = Time(ref r),
+        BackupProblem = r.Text(),
+        AuthorityKeyFile = r.Text(),
+        UnlistedVoters = r.Text(),
+    };
+
+    private static void Write(ByteWriter writer, UpkeepFacts facts)
+    {
+        Write(writer, facts.LastBackup?.ToString() ?? "");
+        Write(writer, facts.BackupAgeMax);
+        Write(writer, facts.BackupProblem);
+        Write(writer, facts.AuthorityKeyFile);
+        Write(writer, facts.UnlistedVoters);
     }
 
     private static CopyReport ReadCopy(ref ByteReader r) =>

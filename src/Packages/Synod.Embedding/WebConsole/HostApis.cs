@@ -41,7 +41,7 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
 
     public Task? TryServe(HttpExchange exchange) => etcd.TryServe(exchange) ?? exchange.Http.Request switch
     {
-        { Path.Value: "/backup", Method: "GET" or "HEAD" } => _limit.ServeAsync(exchange.Http, ServeBackupAsync),
+        var request when BackupPage.Serves(request) => _limit.ServeAsync(exchange.Http, ServeBackupAsync),
         { Path.Value: { } path } when path.StartsWith(RowsPath, StringComparison.Ordinal) =>
             _limit.ServeAsync(exchange.Http, ServeRowsAsync),
         _ => null,
@@ -69,7 +69,7 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
     private Task ServeBackupAsync(HttpContext http)
     {
         http.Response.Headers.CacheControl = "no-store";
-        return _access.ServeAsync(http, needsRoot: true, audit =>
+        return _access.ServeBackupAsync(http, audit =>
             TryRefuse(http, audit, "backup") ?? BackupPage.ServeAsync(http, hosted, audit));
     }
 

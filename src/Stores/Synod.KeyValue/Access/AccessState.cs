@@ -16,7 +16,9 @@ public sealed class User
         PasswordStamp = Fnv1a.Of(passwordHash.Span, Fnv1a.Start) | 1;
         Roles = roles;
         var grants = roles.Where(state.Roles.ContainsKey).Select(role => state.Roles[role]).ToArray();
-        _rights = roles.Contains(AccessState.Root) ? new(Rights.OfRoot) : Merge(grants);
+        _rights = roles.Contains(AccessState.Root)
+            ? new(Rights.OfRoot)
+            : Merge(grants, roles.Contains(AccessState.BackupRole));
     }
 
     /// <summary>The bcrypt hash of the password; empty for a user that only a certificate can name.</summary>
@@ -31,8 +33,8 @@ public sealed class User
     internal Rights Rights => _rights.Value;
 
     /// <summary>Merges at the first use, so that the change of a role with many users is short.</summary>
-    private static Lazy<Rights> Merge(ImmutableSortedSet<KeyGrant>[] grants) =>
-        new(() => new Rights([.. grants.SelectMany(static role => role)]));
+    private static Lazy<Rights> Merge(ImmutableSortedSet<KeyGrant>[] grants, bool mayBackUp) =>
+        new(() => new Rights([.. grants.SelectMany(static role => role)]) { MayBackUp = mayBackUp });
 }
 
 /// <summary>
@@ -43,6 +45,9 @@ public sealed record AccessState
 {
     /// <summary>The role that allows everything, and the user that has it whenever authentication is on.</summary>
     public const string Root = "root";
+
+    /// <summary>The role that allows backups. Without the prefix, an existing role could gain that right.</summary>
+    public const string BackupRole = "synod:backup";
 
     private AccessState()
     {

@@ -36,6 +36,9 @@ public sealed class Rights
     /// <summary>Whether the caller may change every key.</summary>
     public bool MayWriteAll => IsRoot || _writable.IsEverything;
 
+    /// <summary>Whether the caller may take a backup, which has all data of all stores.</summary>
+    public bool MayBackUp { get => field || IsRoot; internal init; }
+
     internal static Rights OfRoot { get; } = new([]) { IsRoot = true };
 
     internal static Rights OfAnonymous { get; } = new([]) { IsUser = false, Refusal = Failure.NotAuthenticated };

@@ -21,6 +21,14 @@ public sealed class ReportPacketTests
             CertificateName = "CN=a",
             CertificateProblem = "b",
             StateProblem = "c",
+            Upkeep = new()
+            {
+                LastBackup = new(7, DateTimeOffset.UnixEpoch),
+                BackupAgeMax = TimeSpan.FromHours(1),
+                BackupProblem = "d",
+                AuthorityKeyFile = "e",
+                UnlistedVoters = "f",
+            },
             Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],
         },
         new ClockReading(TimeSpan.FromDays(20_000), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(6), default));
@@ -28,6 +36,10 @@ public sealed class ReportPacketTests
     [Fact]
     public void A_report_with_facts_arrives_as_it_was_sent() =>
         Assert.Equivalent(Whole, ReportPacket.Read(Whole.Write()), strict: true);
+
+    [Fact]
+    public void A_report_without_upkeep_has_the_topic_of_the_last_release() =>
+        Assert.Equal(9, (Whole with { Facts = new() }).Write().Span[1]);
 
     /// <summary>An exception would stop the thread of the links, or that of the reports.</summary>
     [Fact]

@@ -1,0 +1,74 @@
+using Synod.Hosting.Audit;
+using Synod.Node;
+using Synod.Node.Backup;
+using Synod.Node.Checkup;
+using Synod.Node.Machines;
+using Synod.Storage.Disks;
+using Synod.Transport.Tls;
+
+namespace Synod.Hosting.Upkeep;
+
+/// <summary>Starts the backups of a node, and collects its <see cref="UpkeepFacts"/>. Any thread may use it.</summary>
+internal sealed class HostUpkeep
+{
+    private readonly NodeLife _life;
+    private readonly BackupPlan? _plan;
+    private readonly TlsSettings?[] _tls;
+    private readonly ScheduledBackups? _scheduled;
+    private volatile string _authorityKey = "";
+
+    public HostUpkeep(NodeLife life, BackupPlan? plan, TlsSettings?[] tls, AuditTrail audit, OpenParts parts)
+    {
+        _life = life;
+        _plan = plan;
+        _tls = tls;
+        Newest = parts.Add(new NewestBackup(life));
+        if (plan is not null)
+        {
+            _scheduled = parts.Add(new ScheduledBackups(life, plan, Newest, new(audit, "node", null, "")));
+            _scheduled.Start();
+        }
+    }
+
+    public NewestBackup Newest { get; }
+
+    /// <summary>Does not block.</summary>
+    public UpkeepFacts Read()
+    {
+        var node = _life.Keys.Node;
+        var peers = node.Membership.List?.Members.Where(member => member.Id != node.Status.Self) ?? [];
+        var settings = _life.Context.Settings;
+        var last = Newest.Read();
+        return new UpkeepFacts
+        {
+            LastBackup = last,
+            BackupAgeMax = last is not null && _plan is not null ? _plan.AgeMaxOf(last.Time) : default,
+            BackupProblem = _scheduled?.Problem ?? "",
+            AuthorityKeyFile = _authorityKey,
+            UnlistedVoters =
+                settings.Discovery is null ? UpkeepRules.UnlistedVoters(peers, settings.InitialCluster) : "",
+        };
+    }
+
+    /// <summary>Renews the facts that need the disk.</summary>
+    public void Sample() => _authorityKey = _tls
+        .Where(static tls => tls?.AuthorityFile != tls?.CertificateFile) // A self-signed member needs that key.
+        .Select(static tls => Path.ChangeExtension(tls?.AuthorityFile, ".key")).FirstOrDefault(IsReadable) ?? "";
+
+    private static bool IsReadable(string? path)
+    {
+        if (!File.Exists(path))
+        {
+            return false;
+        }
+        try
+        {
+            File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete).Dispose();
+            return true;
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            return false; // The refusal is the answer.
+        }
+    }
+}

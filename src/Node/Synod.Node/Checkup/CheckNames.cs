@@ -1,0 +1,15 @@
+namespace Synod.Node.Checkup;
+
+/// <summary>The names that <c>synod check --ignore</c> knows. A test compares them with the manual.</summary>
+internal static class CheckNames
+{
+    public static IReadOnlyList<string> All { get; } =
+    [
+        "absent", "alarm", "apply_stalled", "authority_key", "backup_failed", "backup_old", "certificate_ends",
+        "certificate_refused", "changing", "chunks_missing", "clock", "connections", "copied", "disk_damaged",
+        "disk_full", "disk_slow", "disk_space", "disk_stalled", "down", "drained", "duplicate", "few_voters",
+        "founding", "incomplete", "initial_cluster", "link_blocked", "memory", "no_backup", "no_link", "no_tls",
+        "no_users", "open_files", "quota", "slow", "state_unusable", "stopped", "unavailable", "unchecked", "unproved",
+        "versions",
+    ];
+}

@@ -1,0 +1,24 @@
+using Synod.Node.Backup;
+
+namespace Synod.Node.Checkup;
+
+/// <summary>What a member says about backups and neglected settings. Release 0.4.0 reports none of it.</summary>
+internal sealed record UpkeepFacts
+{
+    public static UpkeepFacts None { get; } = new();
+
+    /// <summary>The newest good backup of the cluster that it knows of, or null.</summary>
+    public BackupStamp? LastBackup { get; init; }
+
+    /// <summary>The age at which that backup is overdue by its schedule; zero without a schedule.</summary>
+    public TimeSpan BackupAgeMax { get; init; }
+
+    /// <summary>Why its last scheduled backup is not good; otherwise empty.</summary>
+    public string BackupProblem { get; init; } = "";
+
+    /// <summary>The private key of a trusted authority, if the member can read it; otherwise empty.</summary>
+    public string AuthorityKeyFile { get; init; } = "";
+
+    /// <summary>See <see cref="UpkeepRules.UnlistedVoters"/>.</summary>
+    public string UnlistedVoters { get; init; } = "";
+}

@@ -1,0 +1,106 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Synod.Engine.Lifecycle;
+using Synod.Hosting.Backup;
+using Synod.Hosting.Machines;
+using Synod.Hosting.Upkeep;
+using Synod.Node.Backup;
+using static Synod.Node.Tests.Backup.BackupPlanTests;
+
+namespace Synod.Node.Tests.Backup;
+
+[Trait("Category", "Slow")]
+public sealed class BackupFolderTests : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-backups-");
+
+    private BackupFolder Folder =>
+        new(Daily with { Directory = _directory.FullName, Keep = 1 }, new LocalMachine().Files, NullLogger.Instance);
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task Two_members_write_one_file_for_a_period()
+    {
+        var first = await Folder.CoverAsync(On(1), async file =>
+        {
+            Assert.Null(await Folder.CoverAsync(On(1), WriteAsync, default));
+            await WriteAsync(file);
+        }, default);
+
+        Assert.Equal(first, await Folder.CoverAsync(On(1.5), WriteAsync, default));
+        AssertFiles(new BackupName(On(1)));
+    }
+
+    [Fact]
+    public async Task A_file_that_fails_its_verification_replaces_nothing()
+    {
+        await Folder.CoverAsync(On(1), WriteAsync, default);
+
+        await Assert.ThrowsAsync<BackupException>(() => Folder.CoverAsync(On(2), async file =>
+        {
+            await WriteAsync(file);
+            file.SetLength(file.Position - 1);
+        }, default));
+
+        AssertFiles(new BackupName(On(1)));
+    }
+
+    [Fact]
+    public async Task A_backup_stops_at_the_reserve_and_gives_its_space_back()
+    {
+        await Folder.CoverAsync(On(1), WriteAsync, default);
+        var written = 0L;
+
+        await Assert.ThrowsAsync<IOException>(() => Folder.CoverAsync(On(2), async file =>
+        {
+            using var reserving = new ReservingStream(file, () => ((5 << 20) - file.Length, 3 << 20));
+            for (; written < 5 << 20; written += 1 << 18)
+            {
+                await reserving.WriteAsync(new byte[1 << 18]);
+            }
+        }, default));
+
+        Assert.Equal(2 << 20, written);
+        AssertFiles(new BackupName(On(1)));
+    }
+
+    [Fact]
+    public async Task A_file_that_is_found_is_verified_before_it_replaces_another_one()
+    {
+        await Folder.CoverAsync(On(1), WriteAsync, default);
+        var found = Path.Combine(_directory.FullName, new BackupName(On(2)).ToString());
+        await File.WriteAllTextAsync(found, "damaged");
+        await Assert.ThrowsAsync<BackupException>(() => Folder.CoverAsync(On(2), WriteAsync, default));
+
+        File.Copy(Path.Combine(_directory.FullName, new BackupName(On(1)).ToString()), found, overwrite: true);
+        await Folder.CoverAsync(On(2), WriteAsync, default);
+
+        AssertFiles(new BackupName(On(2)));
+    }
+
+    [Fact]
+    public async Task A_backup_that_lacks_content_says_so_in_its_name()
+    {
+        await Folder.CoverAsync(On(1), WriteAsync, default);
+        await Folder.CoverAsync(On(2), file => WriteWithLossesAsync(file, ["photos/cat"]), default);
+        AssertFiles(new(On(1)), new(On(2), LacksContent: true));
+    }
+
+    private static Task WriteAsync(Stream file) => WriteWithLossesAsync(file, []);
+
+    private static async Task WriteWithLossesAsync(Stream file, string[] lost)
+    {
+        var archive = new ArchiveWriter(new LocalMachine(), file, default);
+        var header = new ArchiveHeader(1, DateTimeOffset.UnixEpoch, "n1", 0, [StoreName.Keys]);
+        await archive.WriteAsync(RecordKind.Header, header.ToBytes());
+        foreach (var name in lost)
+        {
+            await archive.WriteAsync(RecordKind.Loss, name);
+        }
+        await archive.WriteAsync(RecordKind.StoreEnd, "nothing");
+    }
+
+    private void AssertFiles(params BackupName[] expected) => Assert.Equal(
+        expected.Select(static name => name.ToString()),
+        _directory.GetFiles().Where(static file => file.Extension != ".lock").Select(static file => file.Name).Order());
+}
