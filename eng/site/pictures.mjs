@@ -57,7 +57,8 @@ async function terminal(text) {
 }
 
 async function cluster() {
-  const page = await open(url, 'dark');
+  await once(spawn(synod, ['backup', `${work}/first.backup`, '--endpoints', url], { stdio: 'ignore' }), 'exit');
+  const page = await open(url, 'dark', 920);
   await write(10);
   dev.stdin.write('l');
   await write(18);

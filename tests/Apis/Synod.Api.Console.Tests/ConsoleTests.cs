@@ -192,6 +192,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
     public async Task Selected_text_outlasts_a_report()
     {
         await Page.GotoAsync("/");
+        await SeeAsync("Last backup", ".outlook");
         await SeeAsync("Leader", ".tiles");
         await Page.EvaluateAsync("""
             getSelection().selectAllChildren(document.querySelector('.tiles span'));

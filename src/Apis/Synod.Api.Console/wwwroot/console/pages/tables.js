@@ -19,14 +19,18 @@ const tablePage = (title, text, columns, rowsOf, ifEmpty) => () => {
   };
 };
 
+const addresses = ({ clientUrls, peerUrls }) => h('div', { class: 'addresses' },
+  Object.entries({ clients: clientUrls, peers: peerUrls }).filter(([, urls]) => urls.length)
+    .flatMap(([name, urls]) => [h('span', { class: 'muted' }, name), h('div', {}, urls.map(code))]));
+
 export const members = tablePage(
   'Members', 'The lag is in slots of the log, as of the last heartbeat.',
-  ['Member', 'Role', 'Version', 'Feature level', 'Lag', 'Round trip', 'For clients', 'For peers'],
+  ['Member', 'Role', 'Version', 'Feature level', 'Lag', 'Round trip', 'Addresses'],
   report => report.members.map(member => [
     [h('b', {}, member.name), code(member.id)],
     [badge(roleOf(member, report), TONES[roleOf(member, report)]), member.isDiskFull && badge('disk full', 'bad')],
     member.version || 'unknown', member.featureLevel, number(lagOf(member, report)),
-    milliseconds(member.roundTripSeconds), member.clientUrls.map(code), member.peerUrls.map(code),
+    milliseconds(member.roundTripSeconds), addresses(member),
   ]), 'The cluster has not formed yet.');
 
 export const groups = tablePage(
