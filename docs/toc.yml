@@ -134,6 +134,7 @@
     - href: decisions/0038-a-time-to-live-never-ends-early.md
     - href: decisions/0039-members-report-to-each-other-outside-the-log.md
     - href: decisions/0040-a-backup-holds-all-stores-and-a-snapshot-has-etcds-format.md
+    - href: decisions/0122-the-folder-is-the-record-of-scheduled-backups.md
     - href: decisions/0041-an-old-copy-of-a-data-directory-does-not-vote.md
     - href: decisions/0042-instances-manage-their-cluster.md
     - href: decisions/0045-registers-compare-digests.md
