@@ -10,6 +10,8 @@ fi
 [ -d /var/lib/synod ] || install -d -o synod -g synod -m 0700 /var/lib/synod
 
 if [ -z "${2:-}" ]; then
+  [ -e /etc/synod/synod.yaml ] || [ -L /etc/synod/synod.yaml ] ||
+    install -D -m 0644 -t /etc/synod /usr/share/synod/synod.yaml
   echo "Edit /etc/synod/synod.yaml. For a founder of a new cluster, run this once:"
   echo "  runuser -u synod -- synod init --config-file /etc/synod/synod.yaml"
   echo "Then run: systemctl enable --now synod"

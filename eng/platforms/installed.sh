@@ -67,4 +67,15 @@ done
 
 dpkg --purge synod
 [ ! -e /usr/bin/synod ] && [ ! -e /etc/synod ] && [ -f /var/lib/synod/identity ] || exit 1
+
+# Up to 0.4.0 the settings were a conffile with another text. An upgrade from there asks nothing, and keeps the edits.
+mkdir -p "$work"/earlier/{DEBIAN,etc/synod}
+dpkg-deb --field "$package" | sed 's/^Version:.*/Version: 0.0.1/' >"$work/earlier/DEBIAN/control"
+echo /etc/synod/synod.yaml >"$work/earlier/DEBIAN/conffiles"
+echo 'name: example' >"$work/earlier/etc/synod/synod.yaml"
+dpkg-deb --build "$work/earlier"
+dpkg --install "$work/earlier.deb"
+echo 'name: edited' >/etc/synod/synod.yaml
+dpkg --install "$package" </dev/null
+expect 'name: edited' cat /etc/synod/synod.yaml
 echo "The archive and the package work."

@@ -125,7 +125,8 @@ def pack_debian(architecture: str, version: str, man_page: str, folder: pathlib.
 
     unit = (ROOT / "deploy/synod.service").read_bytes()
     put("lib/systemd/system/synod.service", unit.replace(b"/opt/synod/synod", b"/usr/bin/synod"))
-    put("etc/synod/synod.yaml", (ROOT / "deploy/synod.yaml").read_bytes())
+    # As a conffile, each change of the example would stop an unattended upgrade with a question.
+    put("usr/share/synod/synod.yaml", (ROOT / "deploy/synod.yaml").read_bytes())
     put("usr/share/doc/synod/copyright", (DEBIAN / "copyright").read_bytes())
     changes = (DEBIAN / "changelog").read_text().format(version=version, date=email.utils.formatdate(localtime=True))
     for path, content in (("doc/synod/changelog", changes.encode()), ("man/man1/synod.1", man_page.encode()),
@@ -139,7 +140,6 @@ def pack_debian(architecture: str, version: str, man_page: str, folder: pathlib.
     kibibytes = sum(file.lstat().st_size for file in root.rglob("*")) // 1024
     put("DEBIAN/control", (DEBIAN / "control").read_text().format(
         version=version, architecture=architecture, kibibytes=kibibytes, glibc=glibc_needed(folder)).encode())
-    put("DEBIAN/conffiles", b"/etc/synod/synod.yaml\n")
     put("DEBIAN/md5sums", "".join(  # dpkg --verify needs them.
         f"{hashlib.md5(file.read_bytes(), usedforsecurity=False).hexdigest()}  {file.relative_to(root)}\n"
         for top in ("lib", "usr") for file in sorted((root / top).rglob("*"))
