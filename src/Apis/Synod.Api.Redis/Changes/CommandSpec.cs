@@ -1,6 +1,7 @@
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
+using Synod.Hosting.Audit;
 using Synod.KeyValue.Access;
 
 namespace Synod.Api.Redis.Changes;
@@ -18,6 +19,9 @@ internal delegate ValueTask SessionFunction(ClientSession session, Command comma
 
 /// <summary>Whether a user without the role root may run a command.</summary>
 internal delegate bool RightsRule(Rights rights, Arguments arguments, ClientSession session);
+
+/// <summary>What the audit line of a refused command names. It must not be a value.</summary>
+internal delegate AuditObject RefusedSubject(Rights rights, Arguments arguments);
 
 /// <summary>How a command can free a lock. In a pipeline, such a command waits for the work under the lock.</summary>
 internal enum Release
@@ -84,6 +88,9 @@ internal sealed record CommandSpec(string Name, int Arity)
     /// Replaces the check of the keys. A command with no rule and no keys needs root, unless it uses no data.
     /// </summary>
     public RightsRule? Rule { get; init; }
+
+    /// <summary>For a command whose <see cref="Rule"/> checks channels or patterns in place of keys.</summary>
+    public RefusedSubject? Subject { get; init; }
 
     /// <summary>Whether the command needs no login.</summary>
     public bool IsOpenToAll { get; init; }

@@ -36,9 +36,12 @@ internal sealed class ChannelCommands(
         new("pubsub", -2, static (s, command, reply) => s.Handlers.Channels.InspectAsync(command, reply))
         {
             Rule = static (rights, arguments, _) => rights.MayReadAll
-                || (arguments.Count > 2 && (arguments.Is(1, "NUMSUB"u8) || arguments.Is(1, "SHARDNUMSUB"u8)
+                || (arguments.Count > 2 && (CountsSubscribers(arguments)
                 ? CommandRights.MayReadEach(rights, arguments, first: 2)
                 : CommandRights.MayListEach(rights, arguments, first: 2))),
+            Subject = static (rights, arguments) => arguments.Count > 2 && CountsSubscribers(arguments)
+                ? CommandRights.Named("channel", arguments, CommandRights.UnreadableIn(rights, arguments, first: 2))
+                : CommandRights.Named("pattern", arguments, CommandRights.UnlistableIn(rights, arguments, first: 2)),
         },
     ];
 
@@ -52,7 +55,13 @@ internal sealed class ChannelCommands(
         new(name, -2, (s, command, reply) => s.Handlers.Channels.SubscribeAsync(kind, s, command, reply))
         {
             IsForSubscribers = true,
+            Subject = (rights, arguments) => kind == ChannelKind.Pattern
+                ? CommandRights.Named("pattern", arguments, CommandRights.UnlistableIn(rights, arguments))
+                : CommandRights.Named("channel", arguments, CommandRights.UnreadableIn(rights, arguments)),
         };
+
+    private static bool CountsSubscribers(Arguments arguments) =>
+        arguments.Is(1, "NUMSUB"u8) || arguments.Is(1, "SHARDNUMSUB"u8);
 
     private static CommandSpec Unsubscribing(string name, ChannelKind kind) =>
         new CommandSpec(name, -1, (s, command, reply) => s.Handlers.Channels.UnsubscribeAsync(kind, s, command, reply))
@@ -67,6 +76,7 @@ internal sealed class ChannelCommands(
             IsRead = true,
             InMulti = InMulti.Queued,
             Rule = static (rights, arguments, _) => arguments.Count < 2 || rights.MayWrite(arguments[1]),
+            Subject = static (_, arguments) => CommandRights.Named("channel", arguments, 1),
             Function = (register, arguments, reply) =>
                 register.Publish(new Publication(kind, arguments[1].ToArray(), arguments[2].ToArray()), reply),
         };

@@ -19,6 +19,7 @@ internal sealed class ExportCommand(IRegisterNode node)
         {
             Rule = static (rights, arguments, _) =>
                 arguments.Count > 2 ? CommandRights.MayReadPrefix(rights, arguments[2]) : rights.MayReadAll,
+            Subject = static (_, arguments) => CommandRights.Named("prefix", arguments, 2),
         },
     ];
 

@@ -37,9 +37,16 @@ internal sealed class ScanCommands(
 
     public static CommandSpec[] All =>
     [
-        Row("scan", -2, static scans => scans.ScanAsync, CommandRights.MayScan),
+        Row("scan", -2, static scans => scans.ScanAsync, CommandRights.MayScan) with
+        {
+            Subject = static (_, arguments) =>
+                CommandRights.Named("pattern", arguments, CommandRights.PatternOfScan(arguments)),
+        },
         Row("keys", 2, static scans => scans.KeysAsync, static (rights, arguments, _) =>
-            arguments.Count < 2 || CommandRights.MayList(rights, arguments[1])),
+            arguments.Count < 2 || CommandRights.MayList(rights, arguments[1])) with
+        {
+            Subject = static (_, arguments) => CommandRights.Named("pattern", arguments, 1),
+        },
         Row("dbsize", 1, static scans => scans.CountAsync, static (rights, _, _) => rights.MayReadAll),
         Row("randomkey", 1, static scans => scans.AnyAsync, static (rights, _, _) => rights.MayReadAll),
         Row("flushall", -1, static scans => scans.DeleteAllAsync, static (rights, _, _) => rights.MayWriteAll),

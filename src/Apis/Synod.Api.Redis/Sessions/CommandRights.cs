@@ -1,5 +1,6 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Hosting.Audit;
 using Synod.KeyValue.Access;
 
 namespace Synod.Api.Redis.Sessions;
@@ -26,43 +27,63 @@ internal static class CommandRights
             var spec => UsesNoData(spec, arguments),
         };
 
-    /// <summary>The first key of a command that a user may not use; empty if there is none.</summary>
-    public static ReadOnlySpan<byte> RefusedKeyOf(Rights rights, Arguments arguments) =>
-        CommandTable.Find(arguments[0]) is { Keys.IsNone: false } spec
-        && RefusedKeyIn(rights, arguments, spec) is { } index ? arguments[index] : default;
-
-    public static bool MayReadEach(Rights rights, Arguments arguments, int first = 1)
+    /// <summary>The first key, channel or pattern of a command that a user may not use.</summary>
+    public static AuditObject SubjectOf(Rights rights, Arguments arguments) => CommandTable.Find(arguments[0]) switch
     {
-        var isAllowed = true;
-        for (var index = first; isAllowed && index < arguments.Count; index++)
+        { Subject: { } subject } => subject(rights, arguments),
+        { Keys.IsNone: false } spec => Named("key", arguments, RefusedKeyIn(rights, arguments, spec)),
+        _ => default,
+    };
+
+    public static AuditObject Named(string kind, Arguments arguments, int? index) =>
+        index < arguments.Count ? AuditObject.Of(kind, arguments[index.Value]) : default;
+
+    public static bool MayReadEach(Rights rights, Arguments arguments, int first = 1) =>
+        UnreadableIn(rights, arguments, first) is null;
+
+    public static bool MayListEach(Rights rights, Arguments arguments, int first = 1) =>
+        UnlistableIn(rights, arguments, first) is null;
+
+    public static int? UnreadableIn(Rights rights, Arguments arguments, int first = 1)
+    {
+        for (var index = first; index < arguments.Count; index++)
         {
-            isAllowed = rights.MayRead(arguments[index]);
+            if (!rights.MayRead(arguments[index]))
+            {
+                return index;
+            }
         }
-        return isAllowed;
+        return null;
     }
 
-    public static bool MayListEach(Rights rights, Arguments arguments, int first = 1)
+    public static int? UnlistableIn(Rights rights, Arguments arguments, int first = 1)
     {
-        var isAllowed = true;
-        for (var index = first; isAllowed && index < arguments.Count; index++)
+        for (var index = first; index < arguments.Count; index++)
         {
             // A name without a wildcard matches only itself.
             var pattern = arguments[index];
-            isAllowed = GlobPattern.PrefixOf(pattern).Length == pattern.Length
+            var isAllowed = GlobPattern.PrefixOf(pattern).Length == pattern.Length
                 ? rights.MayRead(pattern) : MayList(rights, pattern);
+            if (!isAllowed)
+            {
+                return index;
+            }
         }
-        return isAllowed;
+        return null;
     }
 
-    public static bool MayScan(Rights rights, Arguments arguments, ClientSession session)
+    public static bool MayScan(Rights rights, Arguments arguments, ClientSession session) =>
+        PatternOfScan(arguments) is { } index ? MayList(rights, arguments[index]) : rights.MayReadAll;
+
+    /// <summary>The last pattern counts.</summary>
+    public static int? PatternOfScan(Arguments arguments)
     {
-        var isAllowed = rights.MayReadAll;
+        int? last = null;
         for (var index = 2; index + 1 < arguments.Count; index += 2)
         {
-            // The last pattern counts.
-            isAllowed = arguments.Is(index, "MATCH"u8) ? MayList(rights, arguments[index + 1]) : isAllowed;
+            last = arguments.Is(index, "MATCH"u8) ? index + 1 : last;
         }
-        return isAllowed;
+        return last;
     }
 
     public static bool MayList(Rights rights, ReadOnlySpan<byte> pattern) =>

@@ -72,8 +72,7 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
     /// </summary>
     public void Refused(Arguments command, string refusal) => _ = refusal.Split(' ', 2)[0] switch
     {
-        "NOPERM" => login.Audit.Denied(
-            command.Name, AuditObject.Of("key", CommandRights.RefusedKeyOf(Rights, command))),
+        "NOPERM" => login.Audit.Denied(command.Name, CommandRights.SubjectOf(Rights, command)),
         "NOAUTH" => login.Audit.Denied("command"),
         _ => false,
     };
