@@ -235,12 +235,8 @@ public sealed class ServeOptionsTests
         "\"http://127.0.0.1:0\" has no port; write it like http://127.0.0.1:2379")]
     [InlineData("listen-client-urls", "http://127.0.0.1:1/x",
         "\"http://127.0.0.1:1/x\" has more than a host and a port; write it like http://127.0.0.1:2379")]
-    [InlineData("listen-client-urls", "http://127.0.0.1:1,http://127.0.0.1:1", "http://127.0.0.1:1 is listed twice")]
     [InlineData("listen-client-urls", "http://example.com:1",
         "http://example.com:1: to listen, an IP address or localhost is needed, not a host name")]
-    [InlineData(
-        "advertise-client-urls", "http://0.0.0.0:1", "http://0.0.0.0:1: clients cannot reach a wildcard address")]
-    [InlineData("listen-peer-urls", "http://127.0.0.1:1,http://127.0.0.1:2", "a node has one peer address, not 2")]
     [InlineData("initial-cluster", "n1", "\"n1\" is not NAME=URL")]
     [InlineData("initial-cluster", "default=https://127.0.0.1:1",
         "https://127.0.0.1:1 needs --certs or --peer-cert-file")]
@@ -250,8 +246,6 @@ public sealed class ServeOptionsTests
         "default and other have the same peer URL http://127.0.0.1:1")]
     [InlineData("initial-cluster", "n1=http://127.0.0.1:1,n2=http://127.0.0.1:2",
         "this node's name default is not among n1, n2; set --name")]
-    [InlineData(
-        "initial-cluster", "default=http://0.0.0.0:1", "http://0.0.0.0:1: other nodes cannot reach a wildcard address")]
     [InlineData("initial-cluster-state", "old", "\"old\" is neither new nor existing")]
     [InlineData("snapshot-count", "-1000", "\"-1000\" is not a whole number of writes")]
     [InlineData("heartbeat-interval", "0", "\"0\" is not a whole number of milliseconds from 1 to 10000")]
@@ -280,20 +274,29 @@ public sealed class ServeOptionsTests
     [InlineData("heartbeat-interval", "1")]
     public void A_limit_itself_is_good(string name, string value) => ReadGood(new() { [name] = value });
 
-    [Fact]
-    public void A_wildcard_to_listen_on_needs_an_address_to_be_reached_at()
+    [Theory]
+    [InlineData("advertise-client-urls ~0.0.0.0:1", "~localhost:1 ~localhost:2380 ~localhost:2380")]
+    [InlineData("advertise-client-urls ~a:1,~a:1", "~a:1 ~localhost:2380 ~localhost:2380")]
+    [InlineData("listen-client-urls ~[::]:1 initial-cluster default=~a:2", "~a:1 ~localhost:2380 ~a:2")]
+    [InlineData("listen-peer-urls ~0.0.0.0:2", "~localhost:2379 ~0.0.0.0:2 ~127.0.0.1:2")]
+    [InlineData(
+        "initial-advertise-peer-urls ~0.0.0.0:2380 initial-cluster default=~0.0.0.0:2380",
+        "~localhost:2379 ~localhost:2380 ~127.0.0.1:2380")]
+    [InlineData(
+        "listen-peer-urls ~localhost:2,~10.0.0.1:3,~10.0.0.1:2 initial-cluster default=~a:2",
+        "~localhost:2379 ~10.0.0.1:2 ~a:2")]
+    [InlineData(
+        "initial-advertise-peer-urls ~a:3,~a:2 initial-cluster default=~a:2,default=~a:3",
+        "~localhost:2379 ~localhost:2380 ~a:2")]
+    public void Addresses_that_etcd_takes_get_a_warning(string flags, string expected)
     {
+        var words = flags.Replace("~", "http://", StringComparison.Ordinal).Split(' ');
+        var options = ReadGood(words.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]));
+        var node = options.Node;
+        Assert.NotEmpty(options.Warnings);
         Assert.Equal(
-            ["--advertise-client-urls is needed when --listen-client-urls has a wildcard address"],
-            ReadBad(new() { ["listen-client-urls"] = "http://0.0.0.0:2379" }));
-        Assert.Equal(
-            ["--initial-advertise-peer-urls is needed when --listen-peer-urls has a wildcard address"],
-            ReadBad(new() { ["listen-peer-urls"] = "http://[::]:2380" }));
-        ReadGood(new()
-        {
-            ["listen-peer-urls"] = "http://0.0.0.0:2380",
-            ["initial-cluster"] = "default=http://10.0.0.1:2380",
-        });
+            expected.Replace("~", "http://", StringComparison.Ordinal),
+            $"{node.AdvertiseClientUrls.Single()} {node.ListenPeerUrl} {node.InitialCluster.Single().PeerUrl}");
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.Net;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Paxos;
@@ -32,7 +32,7 @@ internal sealed partial class ServeOptionsReader
             }
             else if (urls.Contains(url))
             {
-                Refuse(setting, $"{url} is listed twice");
+                Warn(setting, $"{url} is listed twice");
             }
             else
             {
@@ -93,29 +93,43 @@ internal sealed partial class ServeOptionsReader
         return urls;
     }
 
-    private NodeUrl? ReadSingle(List<NodeUrl>? urls, string setting)
+    /// <summary>etcd takes several peer addresses. The one that fits the member's URL is used.</summary>
+    private NodeUrl? ChoosePeerUrl(List<NodeUrl>? urls, string setting, NodeUrl? own)
     {
-        if (urls is { Count: > 1 })
+        if (urls is not { Count: > 1 })
         {
-            Refuse(setting, "a node has one peer address, not " + urls.Count.ToString(CultureInfo.InvariantCulture));
+            return urls?[0];
         }
-        return urls?[0];
+        var chosen = urls.MaxBy(url => (url.Port == own?.Port, url.Host == own?.Host, !IsLoopback(url)));
+        Warn(setting, $"a node has one peer address, so it uses only {chosen}");
+        return chosen;
+
+        static bool IsLoopback(NodeUrl url) =>
+            IPAddress.TryParse(url.Host, out var address) ? IPAddress.IsLoopback(address) : url.Host == "localhost";
     }
 
-    private List<NodeUrl> ReadAdvertiseClients(List<NodeUrl> listenUrls)
+    /// <summary>etcd announces a wildcard as it is, which leads a caller to its own machine.</summary>
+    private NodeUrl Reachable(NodeUrl url, string setting, string host = "127.0.0.1")
     {
-        var urls = ReadUrls(ServeSettings.AdvertiseClientUrls);
-        if (urls?.Find(url => url.IsWildcard) is { } wildcard)
+        if (!url.IsWildcard)
         {
-            Refuse(ServeSettings.AdvertiseClientUrls, $"{wildcard}: clients cannot reach a wildcard address");
+            return url;
         }
-        else if (urls is null && listenUrls.Exists(url => url.IsWildcard) && !Discovers)
-        {
-            _errors.Add("--advertise-client-urls is needed when --listen-client-urls has a wildcard address");
-        }
+        var announced = url with { Host = host };
+        Warn(setting, $"other machines cannot reach the wildcard {url}, so {announced} is announced; set this to an "
+            + "address that they can reach");
+        return announced;
+    }
+
+    private List<NodeUrl> ReadAdvertiseClients(List<NodeUrl> listenUrls, NodeHostOptions node)
+    {
+        const string Setting = ServeSettings.AdvertiseClientUrls;
         // A client on another machine cannot use a socket file.
-        return urls ?? (listenUrls.Exists(url => url.SocketFile is null)
+        var urls = ReadUrls(Setting) ?? (listenUrls.Exists(url => url.SocketFile is null)
             ? listenUrls.FindAll(url => url.SocketFile is null) : listenUrls);
+        var own = node.InitialCluster.FirstOrDefault(member => member.Name == node.Name)?.PeerUrl;
+        var host = own is { SocketFile: null } ? own.Host : DefaultClientUrl.Host;
+        return Discovers ? urls : [.. urls.Select(url => Reachable(url, Setting, host)).Distinct()];
     }
 
     private List<ClusterMember>? ReadInitialCluster()
@@ -159,8 +173,15 @@ internal sealed partial class ServeOptionsReader
             Refuse(ServeSettings.InitialCluster, problem);
             return null;
         }
-        if (before.Exists(member => member.Name == name))
+        url = Reachable(url, ServeSettings.InitialCluster);
+        if (before.Find(member => member.Name == name) is { } first)
         {
+            // Otherwise the name is mistyped, and the cluster would have a member less.
+            if (_sources.Find(ServeSettings.InitialAdvertisePeerUrls)?.Text.Split(',').Length > 1)
+            {
+                Warn(ServeSettings.InitialCluster, $"a node has one peer address, so {name} gets {first.PeerUrl}");
+                return null;
+            }
             Refuse(ServeSettings.InitialCluster, $"the name {name} is listed twice; a node has one peer address");
             return null;
         }
@@ -169,19 +190,23 @@ internal sealed partial class ServeOptionsReader
             Refuse(ServeSettings.InitialCluster, $"{other.Name} and {name} have the same peer URL {url}");
             return null;
         }
-        if (url.IsWildcard)
-        {
-            Refuse(ServeSettings.InitialCluster, $"{url}: other nodes cannot reach a wildcard address");
-            return null;
-        }
         return new ClusterMember(name, url);
     }
 
-    private NodeUrl ReadAdvertisePeer(string name, NodeUrl listenPeer, List<ClusterMember>? cluster)
+    /// <returns>Null if no setting names it.</returns>
+    private NodeUrl? ReadAdvertisePeer(string name, List<ClusterMember>? cluster)
     {
-        var given = ReadSingle(
-            ReadUrls(ServeSettings.InitialAdvertisePeerUrls), ServeSettings.InitialAdvertisePeerUrls);
+        const string Setting = ServeSettings.InitialAdvertisePeerUrls;
         var own = cluster?.Find(member => member.Name == name)?.PeerUrl;
+        var given = ChoosePeerUrl(ReadUrls(Setting), Setting, own);
+        if (given is { IsWildcard: true } && Discovers)
+        {
+            Refuse(Setting, $"{given}: other nodes cannot reach a wildcard address");
+        }
+        else if (given is not null)
+        {
+            given = Reachable(given, Setting);
+        }
         // An invalid entry already has an error; a second one for the same mistake would confuse.
         if (cluster is { Count: > 0 } && own is null && _errors.Count == 0)
         {
@@ -193,14 +218,7 @@ internal sealed partial class ServeOptionsReader
             Refuse(ServeSettings.InitialCluster,
                 $"{name} has the peer URL {own}, but --initial-advertise-peer-urls says {given}");
         }
-        var peer = given ?? own ?? listenPeer;
-        if (peer.IsWildcard && !(given is null && Discovers))
-        {
-            _errors.Add(given is null
-                ? "--initial-advertise-peer-urls is needed when --listen-peer-urls has a wildcard address"
-                : $"--initial-advertise-peer-urls: {given}: other nodes cannot reach a wildcard address");
-        }
-        return peer;
+        return given ?? own;
     }
 
     private void RequireOneTransport(NodeHostOptions node)

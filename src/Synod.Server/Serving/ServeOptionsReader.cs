@@ -70,14 +70,15 @@ internal sealed partial class ServeOptionsReader : ISettingReader
     private NodeHostOptions ReadIdentity()
     {
         var name = ReadName();
-        var listenPeer = ReadSingle(ReadListenUrls(ServeSettings.ListenPeerUrls), ServeSettings.ListenPeerUrls)
-            ?? DefaultPeerUrl;
+        var listenPeers = ReadListenUrls(ServeSettings.ListenPeerUrls);
         var cluster = ReadInitialCluster();
         name = cluster?.Exists(member => member.Name == name) == false ? name.Trim() : name;
         var token = _sources.Find(ServeSettings.InitialClusterToken)?.Text ?? "synod-cluster";
         WarnOfWhiteSpace(ServeSettings.Name, name);
         WarnOfWhiteSpace(ServeSettings.InitialClusterToken, token);
-        var advertisePeer = ReadAdvertisePeer(name, listenPeer, cluster);
+        var advertisePeer = ReadAdvertisePeer(name, cluster);
+        var listenPeer = ChoosePeerUrl(listenPeers, ServeSettings.ListenPeerUrls, advertisePeer) ?? DefaultPeerUrl;
+        advertisePeer ??= Discovers ? listenPeer : Reachable(listenPeer, ServeSettings.InitialAdvertisePeerUrls);
         return new NodeHostOptions
         {
             Name = name,
@@ -121,7 +122,7 @@ internal sealed partial class ServeOptionsReader : ISettingReader
                 TurnsInline = true, // The server's loggers only post to a queue.
                 ListenClientUrls = [.. listenClients, .. ReadHttpUrls(listenClients)],
                 ListenMetricsUrls = ReadListenUrls(ServeSettings.ListenMetricsUrls) ?? [],
-                AdvertiseClientUrls = ReadAdvertiseClients(listenClients),
+                AdvertiseClientUrls = ReadAdvertiseClients(listenClients, identity),
                 PeerKeysDirectory = ReadPeerKeys(identity.ListenPeerUrl),
                 ExpectsExistingCluster = ReadInitialClusterState() == "existing",
                 HeartbeatInterval = TimeSpan.FromMilliseconds(heartbeat),
