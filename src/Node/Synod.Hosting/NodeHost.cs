@@ -8,6 +8,7 @@ using Synod.Hosting.Backup;
 using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
 using Synod.Node;
+using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores.Groups;
@@ -174,6 +175,7 @@ public sealed class NodeHost : IAsyncDisposable
         };
         var setup = new NodeSetup(settings, stores, options.Standby.Find, machine, network, loggers);
         var life = parts.Add(await NodeOpening.RunAsync(setup, cancellation).ConfigureAwait(false));
+        new FounderNote(life.Context.Setup, life.Context.Directory.Record).Update();
         options = options.With(life.Context.Settings, life.Context.Setup.Stores);
         var hosted = HostedApis.Create(life, options, tls, machine.Poller, parts);
         life.Context.Limits.LogLimits(log, life.Keys.Options);

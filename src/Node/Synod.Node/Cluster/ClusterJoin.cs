@@ -33,6 +33,10 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
             directory.Save(record with { MemberList = MemberListCodec.Write(list) });
             return directory;
         }
+        if (record is { Active: true } && record.ClusterId != founder.ClusterId && record.Name == founder.Name)
+        {
+            return OpenMoved(files, record, founder);
+        }
         if (record is null && NodeDirectory.HasRemains(_machine.Files, files.Path))
         {
             return await new Refill(setup, inquiry).BeginEmptyAsync(
@@ -55,6 +59,24 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
                 cancellation);
         }
         return NodeDirectory.Open(_machine, files, founder);
+    }
+
+    /// <summary>The id of a cluster follows from its first addresses. A lone member has no peer that needs them.</summary>
+    private NodeDirectory OpenMoved(IDataFiles files, DirectoryRecord record, DirectoryRecord founder)
+    {
+        var note = new FounderNote(setup, record);
+        if (note.IsLoneMember())
+        {
+            return NodeDirectory.Open(_machine, files, record);
+        }
+        try
+        {
+            return NodeDirectory.Open(_machine, files, founder);
+        }
+        catch (DirectoryRefusedException e)
+        {
+            throw new DirectoryRefusedException($"{e.Message} {note.Advice()}");
+        }
     }
 
     /// <summary>Whether a cluster with another id expects this node. A restored snapshot founds its own.</summary>

@@ -8,6 +8,13 @@ namespace Synod.Node.Logging;
 /// <summary>Log messages of a node: what happened, and what an operator can do about it.</summary>
 internal static partial class NodeLog
 {
+    [LoggerMessage(LogLevel.Warning, "The first list of members is not noted in the data directory: {Problem}")]
+    public static partial void FounderNoteFailed(this ILogger log, string problem);
+
+    [LoggerMessage(
+        LogLevel.Warning, "The settings name none of the stored peer addresses, which stay in use: {Members}. {Remedy}")]
+    public static partial void StoredAddressesDiffer(this ILogger log, string members, string remedy);
+
     [LoggerMessage(
         LogLevel.Information,
         "starting name={Name} number={Node} cluster={Cluster} data={Directory} version={Version}")]

@@ -1,0 +1,99 @@
+using System.Text;
+using Synod.Engine.Membership;
+using Synod.Hosting;
+using Synod.Hosting.Cluster;
+using Synod.Node.Logging;
+using Synod.Storage.Disks;
+using Synod.Storage.Identity;
+
+namespace Synod.Node.Directories;
+
+/// <summary>
+/// Keeps the first list of members as text, because the identity file has only its hash. The note tells changed
+/// addresses from a wrong directory. A directory of 0.4.0 lacks it.
+/// </summary>
+internal sealed class FounderNote(NodeSetup setup, DirectoryRecord record)
+{
+    public const string Remedy = "If the machines have new addresses, bring the old ones back, and move one member at "
+        + "a time with synod member update. Or stop all, run synod recover on the newest one, and add the others again.";
+
+    private readonly IFileSystem _files = setup.Machine.Files;
+    private readonly string _path = Path.Combine(setup.Settings.DataDirectory, "initial-cluster");
+
+    /// <summary>Whether the directory is that of a cluster of one, whose peer address may have changed.</summary>
+    public bool IsLoneMember() => record.Members.Count == 1 && setup.Settings.InitialCluster.Count == 1
+        && (Read() is not { } first || HasSameToken(first));
+
+    /// <summary>What the operator needs if the settings give another id than the directory has.</summary>
+    public string Advice() => Read() switch
+    {
+        { } first when !HasSameToken(first) => "It began with another cluster token.",
+        [var only] => $"It began with --initial-cluster {TextOf([only])}.",
+        { } first => $"It began with --initial-cluster {TextOf(first)}. {Remedy}",
+        null => Remedy,
+    };
+
+    /// <summary>Call it at each start, with the lock of the directory.</summary>
+    public void Update()
+    {
+        var settings = setup.Settings;
+        if (_files.IsInMemory || settings.Discovery is not null)
+        {
+            return;
+        }
+        if (MemberListCodec.Read(record.MemberList) is { } stored)
+        {
+            WarnIfAllHaveMoved([.. Cluster.ClusterInquiry.AddressesOf(stored.Members)]);
+            return;
+        }
+        try
+        {
+            if (record.ClusterId == settings.ClusterId && Read()?.SequenceEqual(settings.InitialCluster) != true)
+            {
+                _files.Write(_path, [Encoding.UTF8.GetBytes(TextOf(settings.InitialCluster) + "\n")]);
+            }
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            setup.Log.FounderNoteFailed(e.Message); // A node with a full disk must still start.
+        }
+    }
+
+    private static string TextOf(IEnumerable<ClusterMember> members) =>
+        string.Join(',', members.Select(static member => $"{member.Name}={member.PeerUrl}"));
+
+    /// <summary>A stored list overrides the settings, so such a node starts, and calls the old addresses.</summary>
+    private void WarnIfAllHaveMoved(List<ClusterMember> stored)
+    {
+        var given = setup.Settings.InitialCluster;
+        if (stored.Count > 1 && given.Count > 1 && !stored.IntersectBy(given.Select(PlaceOf), PlaceOf).Any())
+        {
+            var members = TextOf(stored);
+            setup.Log.StoredAddressesDiffer(members, Remedy);
+        }
+
+        static NodeUrl PlaceOf(ClusterMember member) => member.PeerUrl with { IsTls = false };
+    }
+
+    private bool HasSameToken(List<ClusterMember> first) =>
+        (setup.Settings with { InitialCluster = first }).ClusterId == record.ClusterId;
+
+    /// <summary>Null if the note is missing or incomplete.</summary>
+    private List<ClusterMember>? Read()
+    {
+        if (_files.IsInMemory || _files.ReadAll(_path) is not [.. var line, (byte)'\n'])
+        {
+            return null;
+        }
+        List<ClusterMember> members = [];
+        foreach (var entry in Encoding.UTF8.GetString(line).Split(','))
+        {
+            if (entry.Split('=', 2) is not [var name, var text] || !NodeUrl.TryParsePeer(text, out var url, out _))
+            {
+                return null;
+            }
+            members.Add(new(name, url));
+        }
+        return members;
+    }
+}
