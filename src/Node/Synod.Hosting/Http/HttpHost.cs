@@ -134,7 +134,7 @@ public sealed class HttpHost : IAsyncDisposable
             {
                 connection.Features.Set(api);
                 return PrefaceDetection.Middleware(next, next)(connection);
-            }))));
+            }), protocols: TlsMiddleware.Http1First)));
     }
 
     /// <summary>Adds an API with a protocol and addresses of its own. The host disposes it.</summary>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -70,7 +71,7 @@ internal static class KestrelSetup
                     var intercepted = apis.Aggregate(next, static (http2, api) => api.InterceptHttp2(http2));
                     return PrefaceDetection.Middleware(next, intercepted, isHttp2OnDemand: intercepted != next);
                 });
-            }));
+            }, protocols: TlsMiddleware.Http2First));
         }
         return kestrel;
     }
@@ -94,10 +95,11 @@ internal static class KestrelSetup
     /// <param name="configure">Sets what is served there.</param>
     /// <param name="isOnDemand">Whether all connections get an <see cref="OnDemandTransport"/>.</param>
     /// <param name="poller">Where the reads of that transport wait, unless it has TLS.</param>
+    /// <param name="protocols">What TLS negotiates, in order of preference.</param>
     /// <exception cref="NodeStartException">The address is malformed.</exception>
     public static ListenAddress Listen(
         KestrelServerOptions kestrel, string url, string scheme, TlsEndpoint? tls, Action<ListenOptions> configure,
-        bool isOnDemand = false, SocketPoller? poller = null)
+        bool isOnDemand = false, SocketPoller? poller = null, SslApplicationProtocol[]? protocols = null)
     {
         ListenAddress? result = null;
         var isTls = url.StartsWith(scheme + "s:", StringComparison.Ordinal);
@@ -151,7 +153,7 @@ internal static class KestrelSetup
             }
             if (isTls)
             {
-                listen.Use(next => new TlsMiddleware(tls!, scheme == Uri.UriSchemeHttp, next).ServeAsync);
+                listen.Use(next => new TlsMiddleware(tls!, protocols, next).ServeAsync);
             }
             configure(listen);
         }

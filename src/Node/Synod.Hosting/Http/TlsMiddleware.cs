@@ -11,15 +11,19 @@ namespace Synod.Hosting.Http;
 /// Puts TLS below any client protocol. If certificates name users, the connection gets its <see cref="Caller"/> as a
 /// feature.
 /// </summary>
-internal sealed class TlsMiddleware(TlsEndpoint tls, bool isHttp, ConnectionDelegate next)
+internal sealed class TlsMiddleware(TlsEndpoint tls, SslApplicationProtocol[]? protocols, ConnectionDelegate next)
 {
     /// <summary>The most bytes in one TLS record.</summary>
     private const int RecordBytes = 16 * 1024;
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>gRPC clients offer only HTTP/2. Browsers get HTTP/1.1, which the WebSocket gateway needs.</summary>
-    private static readonly SslApplicationProtocol[] s_http =
+    /// <summary>gRPC needs HTTP/2, also from a tool or a proxy that offers both versions.</summary>
+    public static SslApplicationProtocol[] Http2First { get; } =
+        [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+
+    /// <summary>For ports without gRPC. The windows of HTTP/2 would slow down large uploads.</summary>
+    public static SslApplicationProtocol[] Http1First { get; } =
         [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
 
     public async Task ServeAsync(ConnectionContext connection)
@@ -76,8 +80,7 @@ internal sealed class TlsMiddleware(TlsEndpoint tls, bool isHttp, ConnectionDele
         {
             return await tls.AcceptClientAsync(
                 new TransportStream(connection.Transport), AddressFamilies.Unmapped(connection.RemoteEndPoint),
-                isHttp ? s_http : null,
-                connection.Abort, timeout.Token).ConfigureAwait(false);
+                protocols, connection.Abort, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
