@@ -5,6 +5,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
+using Synod.Hosting.Certificates;
 using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
 using Synod.Node;
@@ -166,9 +167,11 @@ public sealed class NodeHost : IAsyncDisposable
         var tls = parts.Add(new NodeTls());
         tls.Load(options.ClientTls, options.PeerTls, log);
         var settings = options.ToSettings();
+        var revocations = new RevocationKeeper(tls, machine, settings.DataDirectory, log);
         var network = new LocalNetwork(settings, loggers)
         {
             Tls = tls.Peers,
+            Trust = revocations.Exchange,
             InMemory = options.PeersInMemory,
             ClientUrls = options.ListenClientUrls,
             MetricsUrls = options.ListenMetricsUrls,
@@ -179,6 +182,9 @@ public sealed class NodeHost : IAsyncDisposable
         options = options.With(life.Context.Settings, life.Context.Setup.Stores);
         var hosted = HostedApis.Create(life, options, tls, machine.Poller, parts);
         life.Context.Limits.LogLimits(log, life.Keys.Options);
+        hosted.Http.NodePages[CertificatesPage.Path] =
+            new CertificatesPage(life, revocations.Exchange, new("console") { Authenticator = hosted.Authenticator });
+        await revocations.StartAsync(life, hosted.Authenticator, parts, cancellation).ConfigureAwait(false);
         await hosted.Http.StartAsync(cancellation).ConfigureAwait(false);
         // A directory that has a state before its cluster is founded comes from a restore, whichever tool has run it.
         if (life.Context.Directory.Record is { Active: false, MemberList.IsEmpty: true }

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Synod.Client;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
+using Synod.Server.Trust;
 
 namespace Synod.Server.Actions;
 
@@ -18,6 +19,8 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
 {
     /// <summary>The certificates and the login.</summary>
     public ClientCredentials Credentials { get; init; } = ClientCredentials.None;
+
+    public TrustCall Trust => new(endpoints, timeout, Credentials, Check);
 
     private EndpointCheck Check => field ??= new(endpoints, timeout, Credentials);
 

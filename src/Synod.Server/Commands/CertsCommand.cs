@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using Synod.Hosting;
 using Synod.Server.CommandLine;
+using Synod.Server.Trust;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Commands;
@@ -48,11 +48,15 @@ internal sealed class CertsCommand
                 "user", "Issue or renew certificates of clients.", "The names of the users.", CertificateDays,
                 static (authority, name, validity) => Issue(authority, name, [], validity),
                 static (authority, name) => EarlierCertificate.Check(authority, name, [])),
-            certs.Create("revoke", "Revoke all certificates of members or users.", "Their names.", days: null, Revoke),
+            new RevokeCommand(certs._directory).Build(),
+            ReplaceAuthorityCommand.Build(certs._directory),
         };
         HelpWithExamples.AddTo(command, Examples);
         return command;
     }
+
+    public static string DirectoryOf(ParseResult parsed, Option<string> directory) =>
+        UserPath.Resolve(parsed.GetRequiredValue(directory));
 
     private static string Init(CertificateAuthority authority, string name, TimeSpan validity)
     {
@@ -74,14 +78,8 @@ internal sealed class CertsCommand
         return $"{name}: created {authority.CertificateFileOf(name)} and {authority.KeyFileOf(name)}";
     }
 
-    private static string Revoke(CertificateAuthority authority, string name, TimeSpan validity)
-    {
-        authority.Revoke(name, DateTimeOffset.UtcNow);
-        return $"{name}: revoked; copy {authority.RevocationFile} to every member";
-    }
-
     private Command Create(
-        string verb, string description, string? names, int? days, Work work,
+        string verb, string description, string? names, int days, Work work,
         Func<CertificateAuthority, string, string?>? check = null)
     {
         var command = new Command(verb, description) { _directory };
@@ -89,40 +87,29 @@ internal sealed class CertsCommand
         var validity = new Option<ushort>("--days")
         {
             Description = "How many days the certificate is valid.",
-            DefaultValueFactory = _ => (ushort)(days ?? 0),
+            DefaultValueFactory = _ => (ushort)days,
         };
         if (names is not null)
         {
             command.Add(subjects);
         }
-        if (days is not null)
+        command.Add(validity);
+        command.SetAction(parsed => CertificateFiles.Use(() =>
         {
-            command.Add(validity);
-        }
-        command.SetAction(parsed =>
-        {
-            var authority = new CertificateAuthority(UserPath.Resolve(parsed.GetRequiredValue(_directory)));
-            try
+            var authority = new CertificateAuthority(DirectoryOf(parsed, _directory));
+            var all = names is null ? [""] : parsed.GetRequiredValue(subjects);
+            var notes = Array.ConvertAll(all, name => check?.Invoke(authority, name));
+            foreach (var (name, note) in all.Zip(notes))
             {
-                var all = names is null ? [""] : parsed.GetRequiredValue(subjects);
-                var notes = Array.ConvertAll(all, name => check?.Invoke(authority, name));
-                foreach (var (name, note) in all.Zip(notes))
+                parsed.InvocationConfiguration.Output.WriteLine(
+                    work(authority, name, TimeSpan.FromDays(parsed.GetValue(validity))));
+                if (note is not null)
                 {
-                    parsed.InvocationConfiguration.Output.WriteLine(
-                        work(authority, name, TimeSpan.FromDays(parsed.GetValue(validity))));
-                    if (note is not null)
-                    {
-                        parsed.InvocationConfiguration.Error.WriteLine($"synod: {note}");
-                    }
+                    parsed.InvocationConfiguration.Error.WriteLine($"synod: {note}");
                 }
-                return SynodCommandLine.ExitCodeDone;
             }
-            catch (Exception e)
-                when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
-            {
-                throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
-            }
-        });
+            return SynodCommandLine.ExitCodeDone;
+        }));
         return command;
     }
 }

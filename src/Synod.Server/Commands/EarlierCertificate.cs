@@ -1,5 +1,5 @@
-using System.Security.Cryptography.X509Certificates;
 using Synod.Server.CommandLine;
+using Synod.Server.Trust;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Commands;
@@ -7,8 +7,6 @@ namespace Synod.Server.Commands;
 /// <summary>Decides whether <c>synod certs</c> may replace the files of a name. Only a renewal may.</summary>
 internal static class EarlierCertificate
 {
-    private const string OwnIssuer = "CN=Synod authority";
-
     /// <summary>Returns a note about the replacement, or null if the name has no certificate.</summary>
     /// <param name="authority">The authority.</param>
     /// <param name="name">The member or user.</param>
@@ -25,15 +23,13 @@ internal static class EarlierCertificate
         {
             return File.Exists(key) ? throw Refusal($"{key} exists without a certificate") : null;
         }
-        using var earlier = X509CertificateLoader.LoadCertificateFromFile(file);
-        using var own = X509CertificateLoader.LoadCertificateFromFile(authority.AuthorityFile);
-        if (earlier.Issuer != own.Subject && !earlier.Issuer.StartsWith(OwnIssuer, StringComparison.Ordinal))
+        using var earlier = CertificateFiles.Read(file);
+        using var own = authority.Load();
+        if (earlier.Issuer != own.Subject && !CertificateId.IsOwnIssuer(earlier.Issuer))
         {
             throw Refusal($"{file} comes from another authority");
         }
-        var covered = earlier.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
-            static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}")))
-            .ToList();
+        var covered = CertificateFiles.HostsOf(earlier);
         if ((covered.Count > 0) != (hosts.Length > 0))
         {
             throw Refusal($"{file} belongs to a {(covered.Count > 0 ? "member" : "user")}");

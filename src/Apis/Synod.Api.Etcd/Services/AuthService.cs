@@ -46,7 +46,8 @@ internal sealed class AuthService(GrpcService service, INode node, Authenticator
             "UserRevokeRole", static r => new(AccessAction.RevokeRole) { User = r.Name, Role = r.Role }),
         Read(
             "RoleList", AuthRoleListRequest.Parser,
-            static (_, access) => new AuthRoleListResponse { Roles = { access.Roles.Keys } }),
+            static (_, access) =>
+                new AuthRoleListResponse { Roles = { access.Roles.Remove(RevokedCertificates.Role).Keys } }),
         Read(
             "RoleGet", AuthRoleGetRequest.Parser, AuthMessages.RoleOf,
             static (request, _, user) => user?.Roles.Contains(request.Role) == true),
@@ -142,6 +143,10 @@ internal sealed class AuthService(GrpcService service, INode node, Authenticator
         if (change.Action == AccessAction.Disable && authenticator.IsRequired)
         {
             throw AuthMessages.Invalid("this member requires authentication; first remove that setting on all members");
+        }
+        if (change.Role == RevokedCertificates.Role)
+        {
+            throw AuthMessages.Invalid("this role holds the revoked certificates; only synod certs revoke changes it");
         }
         var outcome = await new StoreAccess(node, call.Caller) { KeepsCodes = true }
             .WriteAsync<AccessOutcome>(writer => writer.Access(change)).ConfigureAwait(false);

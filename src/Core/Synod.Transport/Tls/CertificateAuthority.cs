@@ -15,6 +15,7 @@ namespace Synod.Transport.Tls;
 public sealed class CertificateAuthority(string directory)
 {
     private const string OwnName = "ca";
+    private const string ListLabel = "X509 CRL";
     private const int SerialBytes = 16;
     private const int NameCharactersMax = 64;
     private const int SecretRounds = 200_000;
@@ -112,20 +113,50 @@ public sealed class CertificateAuthority(string directory)
 
     /// <summary>Revokes all certificates that were issued for a name so far.</summary>
     /// <exception cref="IOException">No certificate was issued for the name.</exception>
-    public void Revoke(string name, DateTimeOffset now)
+    public void Revoke(string name, DateTimeOffset now) => Revoke(SerialsOf(name), now);
+
+    /// <summary>The serial numbers of all certificates of a name, also from earlier authorities, oldest first.</summary>
+    internal string[] SerialsOf(string name)
     {
         var history = HistoryFileOf(name);
-        using var authority = Load();
         var serials = File.Exists(history)
-            ? File.ReadAllLines(history)
+            ? File.ReadAllText(history).Split(default(char[]), StringSplitOptions.RemoveEmptyEntries)
+            : [];
+        if (!serials.All(static serial => serial.Length % 2 == 0 && serial.All(char.IsAsciiHexDigitUpper)))
+        {
+            throw new IOException($"{history} has a line that is no serial number");
+        }
+        return serials.Length > 0
+            ? serials
             : throw new IOException($"the authority in {directory} has issued no certificate for {name}");
-        var list = CertificateRevocationListBuilder.LoadPem(File.ReadAllText(RevocationFile), out var number);
+    }
+
+    internal RevocationList ReadRevoked() => new TlsFileReader(validAt: null).ReadRevoked(RevocationFile);
+
+    /// <summary>The lists of other authorities stay in the file. Otherwise their certificates would work again.</summary>
+    internal void Revoke(IEnumerable<string> serials, DateTimeOffset now)
+    {
+        using var authority = Load();
+        var list = new CertificateRevocationListBuilder();
+        var number = BigInteger.Zero;
+        var others = "";
+        foreach (var (issuer, encoded) in ReadRevoked().Lists)
+        {
+            if (issuer == authority.SubjectName.Name && number.IsZero)
+            {
+                list = CertificateRevocationListBuilder.Load(encoded, out number);
+            }
+            else
+            {
+                others += "\n" + PemEncoding.WriteString(ListLabel, encoded);
+            }
+        }
         foreach (var serial in serials.Select(Convert.FromHexString))
         {
             list.RemoveEntry(serial);
             list.AddEntry(serial, now);
         }
-        Store(list, number + 1, authority, now);
+        Store(list, number + 1, authority, now, others);
     }
 
     private static CertificateRequest RequestFor(string name, ECDsa key, bool isAuthority)
@@ -163,7 +194,7 @@ public sealed class CertificateAuthority(string directory)
     }
 
     /// <summary>Replaces a file in one step, because a running node can read it at any time.</summary>
-    private static void Write(string path, string pem, bool isSecret)
+    internal static void Write(string path, string pem, bool isSecret)
     {
         var temporary = path + ".new";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
@@ -197,9 +228,33 @@ public sealed class CertificateAuthority(string directory)
             : throw new ArgumentException(
                 $"\"{name}\" is invalid: a name has up to {NameCharactersMax} letters, digits and - _ . @, and is not ca");
 
-    private X509Certificate2 Load() => File.Exists(KeyFileOf(OwnName))
-        ? X509Certificate2.CreateFromPemFile(AuthorityFile, KeyFileOf(OwnName))
-        : throw new IOException($"{KeyFileOf(OwnName)} is missing; create an authority with synod certs init");
+    /// <summary>While an authority is replaced, the file has several. The key selects one.</summary>
+    internal X509Certificate2 Load()
+    {
+        var keyFile = KeyFileOf(OwnName);
+        if (!File.Exists(keyFile))
+        {
+            throw new IOException($"{keyFile} is missing; create an authority with synod certs init");
+        }
+        Exception? mismatch = null;
+        foreach (var candidate in ReadAuthorities())
+        {
+            try
+            {
+                return X509Certificate2.CreateFromPem(candidate.ExportCertificatePem(), File.ReadAllText(keyFile));
+            }
+            catch (Exception e) when (e is CryptographicException or ArgumentException)
+            {
+                mismatch = e;
+            }
+        }
+        throw new CryptographicException(
+            $"{keyFile} is not the key of an authority in {AuthorityFile}; bring back the two files that belong together",
+            mismatch);
+    }
+
+    internal X509Certificate2Collection ReadAuthorities() =>
+        new TlsFileReader(validAt: null).ReadAuthorities(AuthorityFile);
 
     private void Store(string name, X509Certificate2 certificate, ECDsa key)
     {
@@ -208,9 +263,10 @@ public sealed class CertificateAuthority(string directory)
     }
 
     private void Store(
-        CertificateRevocationListBuilder list, BigInteger number, X509Certificate2 authority, DateTimeOffset now)
+        CertificateRevocationListBuilder list, BigInteger number, X509Certificate2 authority, DateTimeOffset now,
+        string otherLists = "")
     {
         var signed = list.Build(authority, number, authority.NotAfter, HashAlgorithmName.SHA256, null, now - ClockSkew);
-        Write(RevocationFile, PemEncoding.WriteString("X509 CRL", signed), isSecret: false);
+        Write(RevocationFile, PemEncoding.WriteString(ListLabel, signed) + otherLists, isSecret: false);
     }
 }

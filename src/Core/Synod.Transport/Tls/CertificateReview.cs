@@ -33,6 +33,9 @@ internal sealed class CertificateReview(TlsSettings settings, bool isForMembers)
     /// <summary>Returns the hosts by which the other end calls this node.</summary>
     public Func<IEnumerable<string>> Hosts { get; set; } = static () => [];
 
+    /// <summary>Whether the cluster has revoked a <see cref="CertificateId"/>. It must not block.</summary>
+    public Predicate<ulong> IsRevoked { get; set; } = static _ => false;
+
     /// <summary>
     /// The certificate whose end first stops handshakes. It is in a chain of this node, or it is the last of the
     /// trusted authorities. An authority that is being replaced does not count once no certificate here needs it.
@@ -146,7 +149,8 @@ internal sealed class CertificateReview(TlsSettings settings, bool isForMembers)
                 own.File, $"is not from an authority in {settings.AuthorityFile}, or lacks an intermediate one",
                 isForMembers ? FlawWeight.Certain : FlawWeight.Possible);
         }
-        if (links.Any(link => files.Revoked.Contains((link.IssuerName.Name, link.SerialNumber))))
+        if (links.Any(link => files.Revoked.Contains((link.IssuerName.Name, link.SerialNumber))
+            || IsRevoked(CertificateId.Of(link))))
         {
             yield return new(own.File, "is on the list of revoked certificates", FlawWeight.Final);
         }

@@ -38,6 +38,14 @@ internal sealed class RevocationList
         }
     }
 
+    public List<(string Issuer, byte[] Encoded)> Lists { get; } = [];
+
+    public IEnumerable<(string Issuer, string Serial)> Entries => _revoked;
+
+    /// <summary>The entries that <c>synod certs revoke</c> has made. Other authorities can take theirs back.</summary>
+    public ulong[] OwnIds => field ??=
+        [.. _revoked.Where(static entry => CertificateId.IsOwnIssuer(entry.Issuer)).Select(CertificateId.Of)];
+
     public bool Contains((string Issuer, string Serial) certificate) => _revoked.Contains(certificate);
 
     private void Add(byte[] encoded)
@@ -49,6 +57,7 @@ internal sealed class RevocationList
         }
         list.ReadSequence(); // The algorithm of the signature.
         var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
+        Lists.Add((issuer, encoded));
         while (list.HasData && list.PeekTag() != Asn1Tag.Sequence)
         {
             list.ReadEncodedValue(); // The dates, and the extensions of a list without entries.

@@ -26,6 +26,9 @@ public sealed class TlsConnection : IDisposable
     /// <summary>The certificate of the other end and those of its authorities.</summary>
     internal (string Issuer, string Serial)[] Chain { get; set; } = [];
 
+    /// <summary>The <see cref="CertificateId"/> of each link of <see cref="Chain"/>.</summary>
+    internal ulong[] Ids { get; set; } = [];
+
     /// <summary>The public keys of <see cref="Chain"/>.</summary>
     internal string[] Keys { get; set; } = [];
 

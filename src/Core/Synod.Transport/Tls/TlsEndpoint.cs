@@ -74,6 +74,10 @@ public sealed class TlsEndpoint : IDisposable
     /// <inheritdoc cref="TlsCertificates.RefusedChange"/>
     internal string? RefusedChange => _certificates.RefusedChange;
 
+    internal TlsFiles Files => _certificates.Current;
+
+    internal IEnumerable<TlsConnection> Connections => _open.Select(static open => open.Key);
+
     /// <summary>Performs the handshake with a client.</summary>
     /// <param name="transport">The encrypted bytes.</param>
     /// <param name="remote">The address of the client, for the log.</param>
@@ -92,6 +96,18 @@ public sealed class TlsEndpoint : IDisposable
 
     /// <summary>Sets the hosts that a new certificate must name, if the one in use does.</summary>
     internal void ExpectHosts(Func<IEnumerable<string>> hosts) => _review.Hosts = hosts;
+
+    /// <summary>Adds the revocations of the cluster to those of the files.</summary>
+    internal void Obey(Predicate<ulong> isRevoked) => _review.IsRevoked = isRevoked;
+
+    /// <summary>Closes the connection if the cluster has revoked its certificate.</summary>
+    internal void CloseIfRevoked(TlsConnection connection)
+    {
+        if (Array.Exists(connection.Ids, _review.IsRevoked))
+        {
+            Close(connection);
+        }
+    }
 
     /// <summary>Why the other end would refuse the files in use; null if no reason is known.</summary>
     internal string? Review() => _review.RefusalOf(_certificates.Current, _clock.GetUtcNow());
@@ -198,9 +214,10 @@ public sealed class TlsEndpoint : IDisposable
             connection.Chain = [.. chain.ChainElements.Select(
                 static link => (link.Certificate.IssuerName.Name, link.Certificate.SerialNumber))];
             connection.Keys = [.. chain.ChainElements.Select(static link => link.Certificate.GetPublicKeyString())];
+            connection.Ids = Array.ConvertAll(connection.Chain, CertificateId.Of);
             var remaining = TrustedAuthorities.RemainingErrors(files.Authorities, chain, errors);
             var problem = CertificateRules.CheckChain(chain, remaining)
-                ?? (connection.Chain.Any(files.Revoked.Contains) ? "is revoked" : rule?.Invoke(certificate, Settings));
+                ?? (IsRevoked(connection, files) ? "is revoked" : rule?.Invoke(certificate, Settings));
             connection.Refusal = problem is null ? null : $"its certificate {problem}";
             return problem is null;
         };
@@ -213,16 +230,25 @@ public sealed class TlsEndpoint : IDisposable
             return;
         }
         var files = _certificates.Current;
-        Predicate<(string, string)> isRevoked = files.Revoked.Contains;
         Predicate<string> isTrusted = files.AuthorityKeys.Contains;
         foreach (var (connection, _) in _open)
         {
-            if ((Array.Exists(connection.Chain, isRevoked) || !Array.Exists(connection.Keys, isTrusted))
-                && _open.TryRemove(connection, out _))
+            if (IsRevoked(connection, files) || !Array.Exists(connection.Keys, isTrusted))
             {
-                _log.Revoked(connection.CommonName);
-                connection.Abort();
+                Close(connection);
             }
+        }
+    }
+
+    private bool IsRevoked(TlsConnection connection, TlsFiles files) =>
+        Array.Exists(connection.Chain, files.Revoked.Contains) || Array.Exists(connection.Ids, _review.IsRevoked);
+
+    private void Close(TlsConnection connection)
+    {
+        if (_open.TryRemove(connection, out _))
+        {
+            connection.Abort();
+            _log.Revoked(connection.CommonName);
         }
     }
 }

@@ -78,9 +78,16 @@ internal sealed class TlsMiddleware(TlsEndpoint tls, SslApplicationProtocol[]? p
         using var timeout = new CancellationTokenSource(HandshakeTimeout);
         try
         {
-            return await tls.AcceptClientAsync(
-                new TransportStream(connection.Transport), AddressFamilies.Unmapped(connection.RemoteEndPoint),
-                protocols, connection.Abort, timeout.Token).ConfigureAwait(false);
+            var transport = new TransportStream(connection.Transport);
+            var secured = await tls.AcceptClientAsync(
+                transport, AddressFamilies.Unmapped(connection.RemoteEndPoint), protocols, connection.Abort,
+                timeout.Token).ConfigureAwait(false);
+            if (secured is not null)
+            {
+                // A member that catches up applies a revocation and later writes together. A watch must not get those.
+                transport.Guard = () => tls.CloseIfRevoked(secured);
+            }
+            return secured;
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {

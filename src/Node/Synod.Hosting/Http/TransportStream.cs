@@ -7,6 +7,9 @@ namespace Synod.Hosting.Http;
 /// <summary>Both directions of a connection as one asynchronous stream. Disposal leaves the connection open.</summary>
 internal sealed class TransportStream(IDuplexPipe transport) : SequentialStream
 {
+    /// <summary>Runs before bytes pass to the client. It can abort the connection.</summary>
+    public Action? Guard { get; set; }
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -29,8 +32,11 @@ internal sealed class TransportStream(IDuplexPipe transport) : SequentialStream
     }
 
     public override async ValueTask WriteAsync(
-        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        Guard?.Invoke();
         await transport.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>TLS sends the alert of a failed handshake with this method.</summary>
     public override void Write(byte[] buffer, int offset, int count) =>

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Hosting.Certificates;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Logging;
@@ -25,6 +26,8 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
 {
     public required TlsEndpoint? Tls { get; init; }
 
+    public required TrustExchange Trust { get; init; }
+
     /// <summary>Connects the node with others in the same process; null for connections over the network.</summary>
     public required MemoryNetwork? InMemory { get; init; }
 
@@ -42,7 +45,8 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
     }
 
     public IMemberLinks OpenLinks(LinkSettings links) => new PeerLinks(
-        settings, links,
+        settings,
+        links with { AnswerInquiry = asked => Trust.Answer(links.Record, asked) ?? links.AnswerInquiry(asked) },
         settings.Discovery is null ? loggers : new AdaptedLoggers(loggers) { LevelOf = LevelWithDiscovery })
     {
         Tls = Tls,

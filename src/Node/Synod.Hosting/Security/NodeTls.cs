@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Synod.Hosting.Certificates;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Security;
@@ -12,6 +13,8 @@ internal sealed class NodeTls : IDisposable
     public TlsEndpoint? Clients { get; private set; }
 
     public TlsEndpoint? Peers { get; private set; }
+
+    public KnownRevocations Revoked { get; } = new();
 
     public IEnumerable<TlsEndpoint> Endpoints => new[] { Peers, Clients }.OfType<TlsEndpoint>();
 
@@ -35,10 +38,23 @@ internal sealed class NodeTls : IDisposable
         {
             Clients = clients is null ? null : new TlsEndpoint(clients, TimeProvider.System, log);
             Peers = peers is null ? null : new TlsEndpoint(peers, TimeProvider.System, log, isForMembers: true);
+            Clients?.Obey(Revoked.Contains);
+            Peers?.Obey(Revoked.Contains);
         }
         catch (TlsFileException e)
         {
             throw new NodeStartException(e.Message, e);
+        }
+    }
+
+    public void CloseRevoked()
+    {
+        foreach (var endpoint in Endpoints)
+        {
+            foreach (var connection in endpoint.Connections)
+            {
+                endpoint.CloseIfRevoked(connection);
+            }
         }
     }
 

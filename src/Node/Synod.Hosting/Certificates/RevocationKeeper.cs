@@ -1,0 +1,138 @@
+using Microsoft.Extensions.Logging;
+using Synod.Engine.Requests;
+using Synod.Hosting.Audit;
+using Synod.Hosting.Security;
+using Synod.Hosting.Serving;
+using Synod.KeyValue;
+using Synod.KeyValue.Access;
+using Synod.KeyValue.Outcomes;
+using Synod.Node;
+using Synod.Node.Machines;
+using Synod.Transport.Tls;
+
+namespace Synod.Hosting.Certificates;
+
+/// <summary>Why revocations are not in the log.</summary>
+/// <param name="Text">The line for the operator.</param>
+/// <param name="IsFinal">Whether the cluster has refused. Otherwise they can still take effect.</param>
+internal sealed record RevocationProblem(string Text, bool IsFinal);
+
+/// <summary>Keeps the revocations in this node's files and those in the log equal, by adding to both.</summary>
+internal sealed class RevocationKeeper
+{
+    private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(250);
+
+    private readonly NodeTls _tls;
+    private readonly RevocationFile _file;
+    private readonly ILogger _log;
+    private readonly Dictionary<TlsEndpoint, ulong[]> _adopted = [];
+    private int _sharedCount;
+
+    /// <summary>Reads the files. Call it before any port opens.</summary>
+    public RevocationKeeper(NodeTls tls, Machine machine, string directory, ILogger log)
+    {
+        _tls = tls;
+        _log = log;
+        _file = new RevocationFile(machine.Files, directory, log);
+        _file.Load();
+        tls.Revoked.Add(_file.Saved);
+        AdoptLists();
+        Exchange = new TrustExchange(tls, _file);
+    }
+
+    public TrustExchange Exchange { get; }
+
+    /// <summary>Adds revocations to the log, which checks the caller's rights. It can be repeated.</summary>
+    public static async Task<RevocationProblem?> StoreAsync(INode keys, Caller caller, IEnumerable<ulong> ids)
+    {
+        if (RevokedCertificates.ChangesFor(keys.Access, ids) is not { } changes)
+        {
+            return new($"a cluster keeps at most {RevokedCertificates.CountMax} revocations", IsFinal: true);
+        }
+        foreach (var change in changes)
+        {
+            var (outcome, failure) = await keys.WriteAsync(caller, change.ToCommand()).ConfigureAwait(false);
+            if (failure is not null)
+            {
+                return new($"the write has failed ({failure}); see synod status", IsFinal: false);
+            }
+            if (outcome is ErrorOutcome { Error: not StoreError.RoleExists and var error })
+            {
+                return new($"the write was refused ({error})", IsFinal: true);
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Learns what was revoked while this node was down. Call it before the ports for clients open.</summary>
+    public async Task StartAsync(NodeLife life, Authenticator users, OpenParts parts, CancellationToken cancellation)
+    {
+        var context = life.Context;
+        _tls.Revoked.Access = () => users.Access;
+        // Certificates that follow from a secret are new at each start, and cannot be revoked.
+        if (_tls.Clients is null && (_tls.Peers is null || context.Settings.Discovery?.Secret is not null))
+        {
+            return;
+        }
+        using var patience = new Deadline(context.Machine, context.Settings.ElectionTimeout, cancellation);
+        await Exchange.AskAllAsync(life, patience.Token).ConfigureAwait(false);
+        var loops = parts.Add(new Loops(context.Machine, e => context.Fault.Raise($"revocations cannot be kept: {e}")));
+        loops.Repeat(CheckEvery, Save);
+        loops.Repeat(CheckEvery, stop => ShareAsync(life.Keys.Service, users, stop));
+    }
+
+    /// <summary>An entry beyond the limit still holds on this node, through its file.</summary>
+    private void AdoptLists()
+    {
+        foreach (var port in _tls.Endpoints)
+        {
+            var ids = port.Files.Revoked.OwnIds;
+            if (_adopted.GetValueOrDefault(port) != ids)
+            {
+                _adopted[port] = ids;
+                var own = _tls.Revoked.Own;
+                _tls.Revoked.Add(ids.Except(own).Take(RevokedCertificates.CountMax - own.Count));
+            }
+        }
+    }
+
+    private void Save()
+    {
+        AdoptLists();
+        var own = _tls.Revoked.Own;
+        if (own.Count > _file.Saved.Count)
+        {
+            _tls.CloseRevoked();
+            _file.Save(own);
+        }
+    }
+
+    /// <summary>Without a leader, the next turn tries again.</summary>
+    private async Task ShareAsync(INode keys, Authenticator users, CancellationToken stop)
+    {
+        var own = _tls.Revoked.Own;
+        var heard = _tls.Revoked.Heard;
+        if ((own.Count == _sharedCount && heard.IsEmpty)
+            || await users.CatchUpAsync().WaitAsync(stop).ConfigureAwait(false) is not null)
+        {
+            return;
+        }
+        _tls.Revoked.ForgetHeard(heard);
+        var missing = own.Except(RevokedCertificates.IdsIn(RevokedCertificates.GrantsIn(keys.Access)));
+        var problem = await StoreAsync(keys, new(AccessState.Root), missing).WaitAsync(stop).ConfigureAwait(false);
+        if (problem is { IsFinal: false })
+        {
+            return;
+        }
+        _sharedCount = own.Count;
+        if (problem is not null)
+        {
+            _log.RevocationsNotShared(problem.Text);
+        }
+        else if (!missing.IsEmpty)
+        {
+            new AuditClient(users.Audit, "node", null, "")
+                .Record(CertificatesPage.RevokeAction, AuditObject.Of("count", $"{missing.Count}"), AuditResult.Done);
+        }
+    }
+}

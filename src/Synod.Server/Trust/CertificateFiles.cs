@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Synod.Server.CommandLine;
+using Synod.Transport.Tls;
+
+namespace Synod.Server.Trust;
+
+/// <summary>Reads certificates for commands, so that each failure is one line that names the file.</summary>
+internal static class CertificateFiles
+{
+    /// <summary>The first certificate of a file.</summary>
+    public static X509Certificate2 Read(string file)
+    {
+        try
+        {
+            return X509CertificateLoader.LoadCertificate(File.ReadAllBytes(file));
+        }
+        catch (CryptographicException e)
+        {
+            throw new CryptographicException($"{file} has no readable certificate", e);
+        }
+    }
+
+    /// <summary>Empty for the certificate of a user.</summary>
+    public static List<string> HostsOf(X509Certificate2 certificate) =>
+    [
+        .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
+            static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}"))),
+    ];
+
+    /// <exception cref="UserErrorException">A file is unusable, or a name is invalid.</exception>
+    public static T Use<T>(Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
+            or ArgumentException or TlsFileException)
+        {
+            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using System.Security.Cryptography.X509Certificates;
+using Synod.Transport.Tls;
+
+namespace Synod.Server.Trust;
+
+/// <summary>
+/// The operator's files while an authority is replaced. Each method can be repeated after an interruption. The folder
+/// <c>replacement</c> has the new authority, and the certificate of the old one, which marks the work as begun.
+/// </summary>
+internal sealed class ReplacementFiles(string directory)
+{
+    public CertificateAuthority Authority { get; } = new(directory);
+
+    public bool HasBegun => File.Exists(OldFile);
+
+    public X509Certificate2 Old => field ??= HasBegun ? CertificateFiles.Read(OldFile) : Authority.Load();
+
+    public X509Certificate2 New => field ??= Next.Load();
+
+    private string Folder => Path.Combine(directory, "replacement");
+
+    private string OldFile => Path.Combine(Folder, "old.crt");
+
+    private CertificateAuthority Next => new(Folder);
+
+    public void Begin(TimeSpan validity)
+    {
+        var old = Old.ExportCertificatePem();
+        DeleteNext();
+        Next.Create(DateTimeOffset.UtcNow, validity);
+        CertificateAuthority.Write(OldFile, old, isSecret: false);
+    }
+
+    /// <summary>Other authorities in the file stay.</summary>
+    public void Trust(params X509Certificate2[] wanted)
+    {
+        var others = Authority.ReadAuthorities().Where(each => each.Subject != Old.Subject && each.Subject != New.Subject);
+        var pem = string.Join('\n', wanted.Concat(others).Select(static each => each.ExportCertificatePem()));
+        CertificateAuthority.Write(Authority.AuthorityFile, pem, isSecret: false);
+    }
+
+    /// <summary>From now on, every command signs with the new key.</summary>
+    public void UseNewKey()
+    {
+        var key = File.ReadAllText(Next.KeyFileOf("ca")).TrimEnd();
+        CertificateAuthority.Write(Authority.KeyFileOf("ca"), key, isSecret: true);
+        Authority.Revoke([], DateTimeOffset.UtcNow); // Other tools need a list of each authority.
+    }
+
+    /// <summary>The valid certificates of the old authority. A revoked or expired one gets no successor.</summary>
+    public List<(string Name, List<string> Hosts)> Unissued(IReadOnlySet<ulong> revokedInCluster)
+    {
+        var revoked = Authority.ReadRevoked().Entries.Select(static entry => entry.Serial).ToHashSet();
+        return
+        [
+            .. from file in Directory.GetFiles(directory, "*.crt").Order(StringComparer.Ordinal)
+               let name = Path.GetFileNameWithoutExtension(file)
+               where File.Exists(Path.Combine(directory, "issued", name))
+               let certificate = CertificateFiles.Read(file)
+               where certificate.Issuer == Old.Subject && certificate.NotAfter > DateTime.Now
+                   && !revoked.Contains(certificate.SerialNumber)
+                   && !revokedInCluster.Contains(CertificateId.Of(certificate))
+               select (name, CertificateFiles.HostsOf(certificate)),
+        ];
+    }
+
+    /// <summary>The successor is valid for as many days as the present certificate was.</summary>
+    public void Reissue(string name, List<string> hosts)
+    {
+        using var present = CertificateFiles.Read(Authority.CertificateFileOf(name));
+        // The end of the old authority has cut this one short.
+        var validity = present.NotAfter >= Old.NotAfter
+            ? TimeSpan.FromDays(Commands.CertsCommand.CertificateDays)
+            : present.NotAfter - present.NotBefore;
+        Authority.Issue(name, hosts, DateTimeOffset.UtcNow, validity);
+    }
+
+    public bool HasNewCertificate(string name) => File.Exists(Authority.CertificateFileOf(name))
+        && CertificateFiles.Read(Authority.CertificateFileOf(name)).Issuer == New.Subject;
+
+    public void Finish()
+    {
+        File.Delete(OldFile);
+        DeleteNext();
+    }
+
+    /// <summary>Fails if the folder has other files, because those are the operator's.</summary>
+    private void DeleteNext()
+    {
+        if (Directory.Exists(Folder))
+        {
+            string[] files = [Next.KeyFileOf("ca"), Next.AuthorityFile, Next.RevocationFile];
+            Array.ForEach([.. files, .. Directory.GetFiles(Folder, "*.new")], File.Delete);
+            Directory.Delete(Folder);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using Synod.Hosting;
+using Synod.Hosting.Certificates;
+using Synod.Server.Actions;
+using Synod.Server.CommandLine;
+using Synod.Server.Commands;
+using Synod.Transport.Tls;
+
+namespace Synod.Server.Trust;
+
+/// <summary><c>synod certs revoke</c>: tells the cluster, and writes the revocation list.</summary>
+internal sealed class RevokeCommand(Option<string> directory)
+{
+    private readonly Argument<string[]> _names = new("names")
+    {
+        Description = "Their names. Without any, all of ca.crl is sent again, for example after a restore.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<bool> _earlier = new("--earlier")
+    {
+        Description = "Keep the newest certificate of each name. Use it after a renewal.",
+    };
+
+    private readonly Option<string> _file = new("--file")
+    {
+        Description = "Revoke this certificate of your own authority, only in the cluster.",
+    };
+
+    private readonly Option<bool> _offline = new("--offline")
+    {
+        Description = "Only write ca.crl, for you to copy. Without a certificate or a login, that is the default.",
+    };
+
+    private string[] _serials = [];
+    private ulong[] _ids = [];
+
+    public Command Build()
+    {
+        var command = new Command("revoke", "Revoke all certificates of members or users, on all members and for good.")
+        {
+            directory, _names, _earlier, _file, _offline,
+        };
+        ClientCommands.Bind(command, TellClusterAsync);
+        var connected = (AsynchronousCommandLineAction)command.Action!;
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            _ids = CertificateFiles.Use(() => FindIds(parsed));
+            var isInCluster = !parsed.GetValue(_offline)
+                && await TryClusterAsync(parsed, connected, cancellation).ConfigureAwait(false);
+            // A refused revocation must stay out of the list, because the cluster takes the lists of its members.
+            return CertificateFiles.Use(() => WriteList(parsed, isInCluster));
+        });
+        return command;
+    }
+
+    private static string StateOf(MemberTrust member, ulong[] ids) => member switch
+    {
+        { Report: null } => "does not answer. It learns this from the first member that it reaches. If it is cut off "
+            + "and still has clients, stop it or copy ca.crl to it",
+        { Report.Ports: [] } => "has no TLS, so it asks no client for a certificate",
+        _ when member.Refuses(ids) => "confirmed",
+        _ => "has not stored it yet; see its log, and repeat this command",
+    };
+
+    private CertificateAuthority AuthorityOf(ParseResult parsed) => new(CertsCommand.DirectoryOf(parsed, directory));
+
+    private string[] NamesIn(ParseResult parsed) => parsed.GetValue(_names) ?? [];
+
+    private bool HasOnlyNames(ParseResult parsed) => NamesIn(parsed).Length > 0 && parsed.CommandResult.Children
+        .OfType<OptionResult>().All(each => each.Implicit || each.Option == directory || each.Option == _earlier);
+
+    private ulong[] FindIds(ParseResult parsed)
+    {
+        var authority = AuthorityOf(parsed);
+        var names = NamesIn(parsed);
+        if (names.Length == 0 && (parsed.GetValue(_offline) || parsed.GetValue(_earlier)))
+        {
+            throw new UserErrorException("--offline and --earlier need names", ExitCode.Usage);
+        }
+        if (parsed.GetValue(_file) is { } file)
+        {
+            if (names.Length > 0)
+            {
+                throw new UserErrorException("give either names or --file", ExitCode.Usage);
+            }
+            using var certificate = CertificateFiles.Read(UserPath.Resolve(file));
+            return [CertificateId.Of(certificate)];
+        }
+        var list = authority.ReadRevoked();
+        if (names.Length == 0)
+        {
+            return [.. list.Entries.Select(CertificateId.Of).Distinct()];
+        }
+        using var own = authority.Load();
+        var kept = parsed.GetValue(_earlier) ? 1 : 0;
+        _serials = [.. names.SelectMany(name => authority.SerialsOf(name).SkipLast(kept)).Distinct()];
+        if (_serials.Length == 0)
+        {
+            throw new UserErrorException("there is no earlier certificate, so nothing was revoked", ExitCode.Failed);
+        }
+        // During a replacement, the history of a name also has certificates of the other authority.
+        return
+        [
+            .. authority.ReadAuthorities()
+                .SelectMany(_ => _serials, static (issuer, serial) => CertificateId.Of((issuer.Subject, serial)))
+                .Distinct(),
+        ];
+    }
+
+    private async Task<int> TellClusterAsync(ParseResult parsed, ClientActions actions, CancellationToken cancellation)
+    {
+        if (actions.Credentials is { RequiresTls: false, User: "" } && HasOnlyNames(parsed))
+        {
+            return ExitCode.Failed; // No cluster is named.
+        }
+        var members = await actions.Trust.RevokeAsync(_ids, NamesIn(parsed), cancellation).ConfigureAwait(false);
+        var output = parsed.InvocationConfiguration.Output;
+        await output.WriteLineAsync($"revoked in the cluster: {_ids.Length} certificate{(_ids.Length == 1 ? "" : "s")}")
+            .ConfigureAwait(false);
+        foreach (var member in members)
+        {
+            await output.WriteLineAsync($"  {member.Name}: {StateOf(member, _ids)}").ConfigureAwait(false);
+        }
+        return ExitCode.Ok;
+    }
+
+    /// <summary>A script for 0.4.0 can have a login in its variables. It copies the list next, and must go on.</summary>
+    private async Task<bool> TryClusterAsync(
+        ParseResult parsed, AsynchronousCommandLineAction connected, CancellationToken cancellation)
+    {
+        try
+        {
+            return await connected.InvokeAsync(parsed, cancellation).ConfigureAwait(false) == ExitCode.Ok;
+        }
+        catch (UserErrorException e)
+        {
+            var line = $"the cluster has NOT confirmed the revocation: {string.Join("; ", e.Lines)}";
+            string[] login = ["SYNOD_CACERT", "SYNOD_CERT", "SYNOD_KEY", "SYNOD_USER"];
+            if (!HasOnlyNames(parsed) || login.All(static name => Environment.GetEnvironmentVariable(name) is null))
+            {
+                throw new UserErrorException($"{line}. --offline only writes ca.crl, for you to copy", ExitCode.Failed);
+            }
+            await parsed.InvocationConfiguration.Error.WriteLineAsync($"synod: {line}").ConfigureAwait(false);
+            return false;
+        }
+    }
+
+    private int WriteList(ParseResult parsed, bool isInCluster)
+    {
+        var authority = AuthorityOf(parsed);
+        if (_serials.Length > 0)
+        {
+            authority.Revoke(_serials, DateTimeOffset.UtcNow);
+        }
+        foreach (var name in isInCluster ? [] : NamesIn(parsed))
+        {
+            parsed.InvocationConfiguration.Output.WriteLine(
+                $"{name}: revoked; copy {authority.RevocationFile} to every member");
+        }
+        return ExitCode.Ok;
+    }
+}

@@ -1,0 +1,66 @@
+using System.Text.RegularExpressions;
+
+namespace Synod.Server.Tests.Trust;
+
+[Trait("Category", "Slow")]
+public sealed class ReplacementTests
+{
+    [Fact]
+    public async Task Each_step_waits_for_the_last_member_or_client_and_revocations_stay()
+    {
+        await using var cluster = await TlsCluster.StartAsync(2);
+        await cluster.OfflineAsync("user carol");
+        cluster.Copy("old", "bob.crt", "bob.key", "carol.crt", "carol.key");
+        await cluster.CertsAsync("revoke alice");
+        await using var bob = await cluster.RedisAsync(1, "bob");
+
+        Assert.Matches("^4 Step 1", await cluster.CertsAsync("replace-authority --begin"));
+        cluster.Copy("n0", "ca.crt");
+        await ExpectAsync(@"^4 Step 1.*\s+n1: .*\s+Then", " --begin");
+        cluster.Copy("n1", "ca.crt");
+        await ExpectAsync(@"^4 Step 2.*\s+bob: .*\s+carol: .*\s+root: ");
+        await ExpectAsync(@"^4 Step 2.*\s+bob: .*\s+The members");
+
+        Assert.True(await cluster.ServesAsync(1, "carol", "old"));
+        Assert.Matches("^0 .* 2 certificates", await cluster.CertsAsync("revoke carol"));
+        Assert.False(await cluster.ServesAsync(1, "carol", "old"));
+        Assert.Matches("^0 .* 3 certificates", await cluster.CertsAsync("revoke")); // The file still has alice.
+
+        bob.Close();
+        await ExpectAsync("^4 Step 3");
+        cluster.Copy("n0", "n0.crt", "n0.key");
+        cluster.Copy("n1", "n1.crt");
+        await ExpectAsync(@"^4 Step 3.*\s+n1: [\s\S]*n1 does not take its new files");
+        cluster.Copy("n1", "n1.key");
+        await ExpectAsync("^4 Step 4");
+        cluster.Copy("n0", "ca.crt");
+        await ExpectAsync(@"^4 Step 4.*\s+n1: ");
+        cluster.Copy("n1", "ca.crt");
+        await ExpectAsync("^0 The authority is replaced");
+        await ExpectAsync("^0 No replacement");
+
+        Assert.True(await cluster.ServesAsync(1, "bob"));
+        Assert.False(await cluster.ServesAsync(1, "bob", "old"));
+        Assert.False(await cluster.ServesAsync(1, "alice"));
+        Assert.False(await cluster.ServesAsync(1, "carol"));
+
+        Task ExpectAsync(string pattern, string flags = "") => cluster.UntilAsync(
+            async () => Regex.IsMatch(await cluster.CertsAsync("replace-authority" + flags), pattern));
+    }
+
+    [Theory]
+    [InlineData("user bob", "ca.key", "bob.key")]
+    [InlineData("member n1", "ca.key", "ca.crl")]
+    [InlineData("revoke bob", "ca.key", "bob.key")]
+    [InlineData("user bob", "ca.crt", "ca.crl")]
+    [InlineData("user bob", "bob.crt", "ca.crl")]
+    [InlineData("revoke bob", "ca.crl", "bob.key")]
+    [InlineData("revoke bob", "issued/bob", "ca.crl")]
+    public async Task A_wrong_file_is_named_in_one_line(string words, string file, string content)
+    {
+        await using var cluster = await TlsCluster.StartAsync(0);
+        File.Copy($"{cluster.Certs}/{content}", $"{cluster.Certs}/{file}", overwrite: true);
+        Assert.Matches(
+            $"^1 synod: {Regex.Escape(Path.GetFullPath(file, cluster.Certs))} .*$", await cluster.OfflineAsync(words));
+    }
+}
