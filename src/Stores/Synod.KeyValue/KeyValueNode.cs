@@ -85,6 +85,9 @@ public sealed class KeyValueNode : INode
     /// <inheritdoc/>
     public AccessState Access => RequiredUsers.ForClients(_service.Access, _requiresUsers);
 
+    /// <summary>The state of the log, also while <see cref="Access"/> is provisional.</summary>
+    internal AccessState AppliedAccess => _service.Access;
+
     /// <inheritdoc/>
     public bool PeerNeedsLogin => Node.Membership.Catalogue.NeedsLogin;
 

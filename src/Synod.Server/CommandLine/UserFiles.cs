@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Synod.Server.Serving;
+using Synod.Transport.Tls;
 
 namespace Synod.Server.CommandLine;
 
@@ -13,8 +14,8 @@ internal static class UserFiles
         {
             return work();
         }
-        catch (Exception e)
-            when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
+            or ArgumentException or TlsFileException)
         {
             throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
         }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Synod.Hosting;
 using Synod.Server.CommandLine;
+using Synod.Server.Setup;
 using Synod.Server.Trust;
 using Synod.Transport.Tls;
 
@@ -27,7 +28,7 @@ internal sealed class CertsCommand
 
     private readonly Option<string> _directory = new("--directory")
     {
-        Description = "Where the authority and the certificates are stored.",
+        Description = "Where the authority and the certificates are stored. A profile of synod setup has its own.",
         DefaultValueFactory = _ => "certs",
     };
 
@@ -56,7 +57,10 @@ internal sealed class CertsCommand
     }
 
     public static string DirectoryOf(ParseResult parsed, Option<string> directory) =>
-        UserPath.Resolve(parsed.GetRequiredValue(directory));
+        parsed.GetResult(directory) is not { Implicit: false }
+        && ClusterFolder.Of(Profile.Of(parsed.CommandResult)) is { } folder
+            ? folder.CertificatesDirectory
+            : UserPath.Resolve(parsed.GetRequiredValue(directory));
 
     private static string Init(CertificateAuthority authority, string name, TimeSpan validity)
     {
@@ -92,9 +96,10 @@ internal sealed class CertsCommand
         if (names is not null)
         {
             command.Add(subjects);
+            command.Add(Profile.CreateOption());
         }
         command.Add(validity);
-        command.SetAction(parsed => CertificateFiles.Use(() =>
+        command.SetAction(parsed => UserFiles.Use(() =>
         {
             var authority = new CertificateAuthority(DirectoryOf(parsed, _directory));
             var all = names is null ? [""] : parsed.GetRequiredValue(subjects);
@@ -106,6 +111,14 @@ internal sealed class CertsCommand
                 if (note is not null)
                 {
                     parsed.InvocationConfiguration.Error.WriteLine($"synod: {note}");
+                }
+            }
+            var folder = names is null ? null : ClusterFolder.Refresh(DirectoryOf(parsed, _directory));
+            foreach (var name in all.Select(NameIn))
+            {
+                if (folder?.DeliveryTo(name) is { } delivery)
+                {
+                    parsed.InvocationConfiguration.Output.WriteLine($"{name}: {delivery}");
                 }
             }
             return SynodCommandLine.ExitCodeDone;

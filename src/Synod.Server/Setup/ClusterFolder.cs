@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Security.Cryptography.X509Certificates;
 using Synod.KeyValue.Access;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
+using Synod.Server.Trust;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Setup;
@@ -44,6 +44,35 @@ internal sealed class ClusterFolder(string path)
         || Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable)
             ? null
             : Of(Profile.Of(parsed.CommandResult));
+
+    /// <summary>Brings changed certificates into the folders of members and users.</summary>
+    /// <returns>Null if the directory is not the authority of such a folder.</returns>
+    public static ClusterFolder? Refresh(string certificates)
+    {
+        var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(certificates));
+        var folder = new ClusterFolder(Path.GetDirectoryName(full) ?? full);
+        if (folder.CertificatesDirectory != full || !File.Exists(folder.PlanFile)
+            || !Directory.Exists(folder.FolderOfMember("")))
+        {
+            return null;
+        }
+        folder.Write(folder.ReadPlan());
+        return folder;
+    }
+
+    /// <summary>How the files of a member or user reach it; null if it has no folder.</summary>
+    public string? DeliveryTo(string name)
+    {
+        if (Directory.Exists(FolderOfMember(name)))
+        {
+            return $"copy {FolderOfMember(name)} to its machine, and run there: sudo synod setup install {name}";
+        }
+        if (name == AccessState.Root)
+        {
+            return "your profile has the new files";
+        }
+        return Directory.Exists(FolderOfUser(name)) ? $"give it {FolderOfUser(name)}" : null;
+    }
 
     public string FolderOfMember(string name) => Path.Combine(path, "members", name);
 
@@ -181,12 +210,8 @@ internal sealed class ClusterFolder(string path)
         {
             return [];
         }
-        using var certificate = X509CertificateLoader.LoadCertificateFromFile(Authority.CertificateFileOf(name));
-        return
-        [
-            .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
-                static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}"))),
-        ];
+        using var certificate = CertificateFiles.Read(Authority.CertificateFileOf(name));
+        return [.. CertificateFiles.HostsOf(certificate)];
     });
 
     private void CheckIssue(string name, string[] hosts)

@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Synod.Server.CommandLine;
-using Synod.Transport.Tls;
 
 namespace Synod.Server.Trust;
 
@@ -27,18 +25,4 @@ internal static class CertificateFiles
         .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
             static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(ip => $"{ip}"))),
     ];
-
-    /// <exception cref="UserErrorException">A file is unusable, or a name is invalid.</exception>
-    public static T Use<T>(Func<T> work)
-    {
-        try
-        {
-            return work();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
-            or ArgumentException or TlsFileException)
-        {
-            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
-        }
-    }
 }

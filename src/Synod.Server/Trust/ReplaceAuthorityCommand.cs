@@ -3,6 +3,7 @@ using Synod.Hosting.Certificates;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
+using Synod.Server.Setup;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Trust;
@@ -34,7 +35,7 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
             var members = await actions.Trust.AskAsync(cancellation).ConfigureAwait(false);
             var run = new ReplaceAuthorityCommand(
                 CertsCommand.DirectoryOf(parsed, directory), members, parsed.InvocationConfiguration.Output);
-            return CertificateFiles.Use(() => run.Run(parsed.GetValue(begin), parsed.GetValue(ignoreClients)));
+            return UserFiles.Use(() => run.Run(parsed.GetValue(begin), parsed.GetValue(ignoreClients)));
         });
         return command;
     }
@@ -64,6 +65,7 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
             var due = step == ReplacementStep.RenewUsers ? users : unissued.FindAll(each => names.Contains(each.Name));
             due.ForEach(each => _files.Reissue(each.Name, each.Hosts));
         }
+        var folder = ClusterFolder.Refresh(directory);
         if (step == ReplacementStep.Done)
         {
             _files.Finish();
@@ -71,7 +73,7 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
             output.WriteLine($"Give {_files.Authority.AuthorityFile} to the clients, so that they refuse it too.");
             return ExitCode.Ok;
         }
-        Explain(step, names);
+        Explain(step, names, folder);
         return StepIsOpen;
     }
 
@@ -83,18 +85,18 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
         }
     }
 
-    private void Explain(ReplacementStep step, string[] names)
+    private void Explain(ReplacementStep step, string[] names, ClusterFolder? folder)
     {
         output.WriteLine($"Step {(int)step} of 4: " + step switch
         {
-            ReplacementStep.TrustBoth => "the members trust both authorities. Copy to them:",
-            ReplacementStep.RenewUsers => "the clients use new certificates. Give them these files, and restart them:",
-            ReplacementStep.RenewMembers => "the members use new certificates. Copy to them:",
-            _ => "the members drop the old authority. Copy to them, one at a time:",
+            ReplacementStep.TrustBoth => "the members trust both authorities.",
+            ReplacementStep.RenewUsers => "the clients use new certificates. Restart each with its new files.",
+            ReplacementStep.RenewMembers => "the members use new certificates.",
+            _ => "the members drop the old authority. Do one at a time, because its links connect again.",
         });
         foreach (var name in names)
         {
-            output.WriteLine($"  {name}: {FilesFor(step, name)}");
+            output.WriteLine($"  {name}: {FilesFor(step, name, folder)}");
         }
         if (step is ReplacementStep.RenewUsers or ReplacementStep.RenewMembers)
         {
@@ -108,7 +110,7 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
         output.WriteLine("Then run synod certs replace-authority again. A member loads new files within a second.");
     }
 
-    private string FilesFor(ReplacementStep step, string name)
+    private string FilesFor(ReplacementStep step, string name, ClusterFolder? folder)
     {
         var authority = _files.Authority;
         var pair = $"{authority.CertificateFileOf(name)} {authority.KeyFileOf(name)}";
@@ -116,11 +118,12 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
         {
             ReplacementStep.RenewUsers when !_files.HasNewCertificate(name) =>
                 "it is connected, but has no new files. Run synod certs user for it, or add --ignore-clients",
-            ReplacementStep.RenewUsers => $"{authority.AuthorityFile} {pair}",
             ReplacementStep.RenewMembers when !_files.HasNewCertificate(name) =>
                 $"its hosts are not known here. Run synod certs member {name}=HOST first",
-            ReplacementStep.RenewMembers => pair,
-            _ => authority.AuthorityFile,
+            _ when folder?.DeliveryTo(name) is { } delivery => delivery,
+            ReplacementStep.RenewUsers => $"give it {authority.AuthorityFile} {pair}",
+            ReplacementStep.RenewMembers => $"copy {pair}",
+            _ => $"copy {authority.AuthorityFile}",
         };
     }
 }

@@ -34,7 +34,8 @@ internal sealed class ReplacementFiles(string directory)
     /// <summary>Other authorities in the file stay.</summary>
     public void Trust(params X509Certificate2[] wanted)
     {
-        var others = Authority.ReadAuthorities().Where(each => each.Subject != Old.Subject && each.Subject != New.Subject);
+        var others = Authority.ReadAuthorities()
+            .Where(each => each.Subject != Old.Subject && each.Subject != New.Subject);
         var pem = string.Join('\n', wanted.Concat(others).Select(static each => each.ExportCertificatePem()));
         CertificateAuthority.Write(Authority.AuthorityFile, pem, isSecret: false);
     }

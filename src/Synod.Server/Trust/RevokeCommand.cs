@@ -6,6 +6,7 @@ using Synod.Hosting.Certificates;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
+using Synod.Server.Setup;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Trust;
@@ -47,11 +48,11 @@ internal sealed class RevokeCommand(Option<string> directory)
         var connected = (AsynchronousCommandLineAction)command.Action!;
         command.SetAction(async (parsed, cancellation) =>
         {
-            _ids = CertificateFiles.Use(() => FindIds(parsed));
+            _ids = UserFiles.Use(() => FindIds(parsed));
             var isInCluster = !parsed.GetValue(_offline)
                 && await TryClusterAsync(parsed, connected, cancellation).ConfigureAwait(false);
             // A refused revocation must stay out of the list, because the cluster takes the lists of its members.
-            return CertificateFiles.Use(() => WriteList(parsed, isInCluster));
+            return UserFiles.Use(() => WriteList(parsed, isInCluster));
         });
         return command;
     }
@@ -69,8 +70,9 @@ internal sealed class RevokeCommand(Option<string> directory)
 
     private string[] NamesIn(ParseResult parsed) => parsed.GetValue(_names) ?? [];
 
-    private bool HasOnlyNames(ParseResult parsed) => NamesIn(parsed).Length > 0 && parsed.CommandResult.Children
-        .OfType<OptionResult>().All(each => each.Implicit || each.Option == directory || each.Option == _earlier);
+    private bool HasOnlyNames(ParseResult parsed) =>
+        NamesIn(parsed).Length > 0 && Profile.Of(parsed.CommandResult) is null && parsed.CommandResult.Children
+            .OfType<OptionResult>().All(each => each.Implicit || each.Option == directory || each.Option == _earlier);
 
     private ulong[] FindIds(ParseResult parsed)
     {
@@ -154,6 +156,7 @@ internal sealed class RevokeCommand(Option<string> directory)
         if (_serials.Length > 0)
         {
             authority.Revoke(_serials, DateTimeOffset.UtcNow);
+            ClusterFolder.Refresh(CertsCommand.DirectoryOf(parsed, directory));
         }
         foreach (var name in isInCluster ? [] : NamesIn(parsed))
         {

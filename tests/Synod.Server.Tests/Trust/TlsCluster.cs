@@ -78,15 +78,13 @@ internal sealed class TlsCluster : IAsyncDisposable
         }
     }
 
-    public NodeHostOptions OptionsOf(int member, string data = "data")
-    {
-        return NodeWithApis.Read(
+    public NodeHostOptions OptionsOf(int member, string data = "data") =>
+        NodeWithApis.Read(
             $"{Root}/n{member}/{data}", $"--name=n{member}", "--certs", $"{Root}/n{member}",
             "--listen-peer-urls", $"https://127.0.0.1:{_ports[member].Peer}",
             $"--listen-client-http-urls=https://127.0.0.1:{_ports[member].Client}",
             $"--listen-redis-urls=rediss://127.0.0.1:{_ports[member].Redis}",
             "--initial-cluster", string.Join(',', All.Select(each => $"n{each}=https://127.0.0.1:{_ports[each].Peer}")));
-    }
 
     public async Task StartMemberAsync(int member, string data = "data") =>
         _hosts[member] = await NodeHost.StartAsync(OptionsOf(member, data), Log, Deadline);
@@ -111,7 +109,10 @@ internal sealed class TlsCluster : IAsyncDisposable
         }).TlsOptions("127.0.0.1");
 
     public HttpClient HttpOf(string user, int member = 0, string folder = "certs") =>
-        new(new SocketsHttpHandler { SslOptions = TlsOf(user, folder), UseProxy = false }) { BaseAddress = UrlOf(member) };
+        new(new SocketsHttpHandler { SslOptions = TlsOf(user, folder), UseProxy = false })
+        {
+            BaseAddress = UrlOf(member),
+        };
 
     public async Task<bool> ServesAsync(int member, string user, string folder = "certs")
     {

@@ -38,7 +38,8 @@ internal sealed class CertificatesPage(NodeLife life, TrustExchange exchange, Cl
         try
         {
             return http.Request.ContentLength <= BodyBytesMax
-                ? await JsonSerializer.DeserializeAsync(http.Request.Body, TrustJson.Default.UInt64Array, http.RequestAborted)
+                ? await JsonSerializer
+                    .DeserializeAsync(http.Request.Body, TrustJson.Default.UInt64Array, http.RequestAborted)
                     .ConfigureAwait(false)
                 : null;
         }

@@ -43,9 +43,9 @@ internal sealed class RevocationKeeper
     public TrustExchange Exchange { get; }
 
     /// <summary>Adds revocations to the log, which checks the caller's rights. It can be repeated.</summary>
-    public static async Task<RevocationProblem?> StoreAsync(INode keys, Caller caller, IEnumerable<ulong> ids)
+    public static async Task<RevocationProblem?> StoreAsync(KeyValueNode keys, Caller caller, IEnumerable<ulong> ids)
     {
-        if (RevokedCertificates.ChangesFor(keys.Access, ids) is not { } changes)
+        if (RevokedCertificates.ChangesFor(keys.AppliedAccess, ids) is not { } changes)
         {
             return new($"a cluster keeps at most {RevokedCertificates.CountMax} revocations", IsFinal: true);
         }
@@ -68,7 +68,7 @@ internal sealed class RevocationKeeper
     public async Task StartAsync(NodeLife life, Authenticator users, OpenParts parts, CancellationToken cancellation)
     {
         var context = life.Context;
-        _tls.Revoked.Access = () => users.Access;
+        _tls.Revoked.Access = () => life.Keys.Service.AppliedAccess;
         // Certificates that follow from a secret are new at each start, and cannot be revoked.
         if (_tls.Clients is null && (_tls.Peers is null || context.Settings.Discovery?.Secret is not null))
         {
@@ -108,7 +108,7 @@ internal sealed class RevocationKeeper
     }
 
     /// <summary>Without a leader, the next turn tries again.</summary>
-    private async Task ShareAsync(INode keys, Authenticator users, CancellationToken stop)
+    private async Task ShareAsync(KeyValueNode keys, Authenticator users, CancellationToken stop)
     {
         var own = _tls.Revoked.Own;
         var heard = _tls.Revoked.Heard;
@@ -118,7 +118,7 @@ internal sealed class RevocationKeeper
             return;
         }
         _tls.Revoked.ForgetHeard(heard);
-        var missing = own.Except(RevokedCertificates.IdsIn(RevokedCertificates.GrantsIn(keys.Access)));
+        var missing = own.Except(RevokedCertificates.IdsIn(RevokedCertificates.GrantsIn(keys.AppliedAccess)));
         var problem = await StoreAsync(keys, new(AccessState.Root), missing).WaitAsync(stop).ConfigureAwait(false);
         if (problem is { IsFinal: false })
         {

@@ -95,7 +95,8 @@ internal sealed class TrustExchange(NodeTls tls, RevocationFile file)
             .GroupBy(static each => each.Chain[0].Issuer, static each => each.CommonName).Take(ClientIssuersMax)
             .SelectMany(
                 static names => names.Distinct().Take(ClientsPerIssuerMax),
-                static (names, name) => new ConnectedClient(Cut(name, NameCharactersMax), CertificateId.OfName(names.Key)));
+                static (names, name) =>
+                    new ConnectedClient(Cut(name, NameCharactersMax), CertificateId.OfName(names.Key)));
         var problem = tls.Endpoints.Select(static each => each.RefusedChange).OfType<string>().FirstOrDefault();
         return new TrustReport(
             self.ClusterId, self.Node.Number, TrustReport.Pack(saved), [.. tls.Endpoints.Select(TrustOf)], [.. clients],

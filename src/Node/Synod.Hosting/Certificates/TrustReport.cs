@@ -6,7 +6,7 @@ using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Certificates;
 
-/// <summary>What a member uses and refuses now. All numbers but the first come from <see cref="CertificateId"/>.</summary>
+/// <summary>What a member uses and refuses now. Its ids come from <see cref="CertificateId"/>.</summary>
 /// <param name="Cluster">Its cluster.</param>
 /// <param name="Member">Its number.</param>
 /// <param name="Revoked">The revocations that it has stored, packed.</param>

@@ -61,7 +61,7 @@ internal sealed class ClusterJoin(NodeSetup setup, ClusterInquiry inquiry)
         return NodeDirectory.Open(_machine, files, founder);
     }
 
-    /// <summary>The id of a cluster follows from its first addresses. A lone member has no peer that needs them.</summary>
+    /// <summary>The id of a cluster follows from its first addresses. A lone member may change its own.</summary>
     private NodeDirectory OpenMoved(IDataFiles files, DirectoryRecord record, DirectoryRecord founder)
     {
         var note = new FounderNote(setup, record);
