@@ -1,4 +1,5 @@
 using Synod.Hosting.Certificates;
+using Synod.Hosting.Security;
 using Synod.Server.Trust;
 
 namespace Synod.Server.Tests.Trust;

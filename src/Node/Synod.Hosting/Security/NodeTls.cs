@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using Synod.Hosting.Certificates;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Security;

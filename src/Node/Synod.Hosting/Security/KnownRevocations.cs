@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Synod.KeyValue.Access;
 
-namespace Synod.Hosting.Certificates;
+namespace Synod.Hosting.Security;
 
 /// <summary>The ids of the certificates that this node refuses. Any thread may use it.</summary>
 internal sealed class KnownRevocations
