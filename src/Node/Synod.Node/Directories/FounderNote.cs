@@ -30,7 +30,7 @@ internal sealed class FounderNote(NodeSetup setup, DirectoryRecord record)
         { } first when !HasSameToken(first) => "It began with another cluster token.",
         [var only] => $"It began with --initial-cluster {TextOf([only])}.",
         { } first => $"It began with --initial-cluster {TextOf(first)}. {Remedy}",
-        null => Remedy,
+        null => record.Members.Count == 1 ? "It began as a cluster of one." : Remedy,
     };
 
     /// <summary>Call it at each start, with the lock of the directory.</summary>
