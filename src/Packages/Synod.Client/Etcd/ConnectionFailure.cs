@@ -8,12 +8,17 @@ internal static class ConnectionFailure
 {
     public static string Describe(Exception cause, bool usesTls, bool hasCertificate)
     {
+        if (!usesTls && IsUnanswered(cause))
+        {
+            return "it was closed without an answer; if the server uses TLS, name the certificates (--profile, "
+                + "--cacert, AuthorityFile), and begin its address with https://";
+        }
         var root = cause.GetBaseException();
         var reason = root is ObjectDisposedException ? "it was closed" : root.Message;
         var advice = root switch
         {
             // If the server closes during a write of the client, that write finds its stream disposed.
-            _ when !usesTls => root is ObjectDisposedException || IsNotHttp2(cause) || IsUnanswered(cause)
+            _ when !usesTls => root is ObjectDisposedException || IsNotHttp2(cause)
                 ? "if the server uses TLS, begin its address with https://"
                 : null,
             AuthenticationException when reason.Contains("NameMismatch", StringComparison.Ordinal) =>
@@ -33,7 +38,9 @@ internal static class ConnectionFailure
 
     /// <summary>A port with TLS closes a plain connection before the first byte of an answer.</summary>
     private static bool IsUnanswered(Exception cause) =>
-        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded }
+        || (IsNotHttp2(cause)
+            && cause.GetBaseException() is HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded });
 
     /// <summary>Whether the server did not begin HTTP/2. A server that dies later gives another error.</summary>
     private static bool IsNotHttp2(Exception? cause) =>
