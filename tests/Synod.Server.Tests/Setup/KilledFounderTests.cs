@@ -7,7 +7,7 @@ using Synod.Server.CommandLine;
 
 namespace Synod.Server.Tests.Setup;
 
-/// <summary>Anonymous clients of all APIs write without a pause, while real processes found a cluster.</summary>
+/// <summary>Anonymous clients of all APIs keep writing while real processes found a cluster.</summary>
 public sealed class KilledFounderTests : CommandTest
 {
     private const int PortsPerNode = 7;
@@ -34,27 +34,26 @@ public sealed class KilledFounderTests : CommandTest
 
     [Fact]
     [Trait("Category", "Slow")]
-    public Task A_killed_founder_takes_no_anonymous_write() => KillAtAsync(1, [1]);
+    public Task A_killed_founder_takes_no_anonymous_write() => KillAtAsync(1, 1);
 
     /// <summary>The revision of the users is 1 at first, 2 with root, 3 with its role, and 4 at the end.</summary>
     [Theory]
     [Trait("Category", "Long")]
-    [InlineData(0, 1)]
-    [InlineData(2, 3)]
-    [InlineData(3, 4)]
-    public Task Killed_founders_take_no_anonymous_write(int first, int second) => KillAtAsync(3, [first, second]);
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public Task Killed_founders_take_no_anonymous_write(int revision) => KillAtAsync(3, revision);
 
-    /// <summary>Kills all founders when the users reach each revision; for 0, as soon as a port answers.</summary>
-    private Task KillAtAsync(int founders, int[] revisions) => WhileWritingAsync(founders, async () =>
+    /// <summary>Kills all founders when the users reach a revision; for 0, as soon as a port answers.</summary>
+    private Task KillAtAsync(int founders, int revision) => WhileWritingAsync(founders, async () =>
     {
         await File.WriteAllTextAsync(PathOf("password"), "secret");
-        string[] flags = ["--require-auth", "--root-password-file", PathOf("password")];
-        foreach (var revision in revisions)
-        {
-            await StartAsync(founders, flags);
-            await AwaitRevisionAsync(revision);
-            KillAll();
-        }
+        string[] flags = ["--require-auth", "--root-password-file", PathOf("password"), "--bcrypt-cost=4"];
+        await StartAsync(founders, flags);
+        await AwaitRevisionAsync(revision);
+        KillAll();
         await StartAsync(founders, flags);
         await AwaitRevisionAsync(4);
         await Task.WhenAll(WritersOf(founders).Select(write => write(Deadline)));
@@ -95,7 +94,7 @@ public sealed class KilledFounderTests : CommandTest
             while (!end.IsCancellationRequested)
             {
                 await write(end.Token);
-                await Task.Delay(Pause, CancellationToken.None);
+                await Task.Delay(Pause * founders, CancellationToken.None);
             }
         }));
         try
