@@ -74,7 +74,7 @@ internal static class InstallCommand
             NewDirectory.RequireEmpty(new LocalMachine().Files, own);
         }
         var hasPackage = File.Exists($"/lib/systemd/system/{Installation.UnitName}");
-        var backups = settings.GetValueOrDefault("backup-dir");
+        var backups = settings.GetValueOrDefault(BackupSettings.Folder);
         return new Installation(folder, settings)
         {
             Program = hasPackage || File.Exists(Installation.Executable) ? null : ProgramFolder(folder),

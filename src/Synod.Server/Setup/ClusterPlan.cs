@@ -113,6 +113,7 @@ internal sealed record ClusterPlan(
         {
             [ServeSettings.Name] = member.Name,
             [ServeSettings.DataDirectory] = Installation.DataDirectory,
+            [BackupSettings.Folder] = Installation.BackupDirectory,
             [SecuritySettings.Certificates] = Installation.CertificatesDirectory,
             [SecuritySettings.RequireAuth] = "true",
             [ServeSettings.InitialCluster] = string.Join(',', Members),

@@ -46,7 +46,7 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
 
     /// <summary>The directories in which the service writes. Its unit makes all others read-only.</summary>
     public static IEnumerable<string> WrittenPaths(IReadOnlyDictionary<string, string> settings) =>
-        new[] { ServeSettings.DataDirectory, "backup-dir" }.Select(settings.GetValueOrDefault).OfType<string>();
+        new[] { ServeSettings.DataDirectory, BackupSettings.Folder }.Select(settings.GetValueOrDefault).OfType<string>();
 
     /// <summary>With the dash, a folder that is not mounted does not prevent the start.</summary>
     public static string PathsOf(IReadOnlyDictionary<string, string> settings) =>

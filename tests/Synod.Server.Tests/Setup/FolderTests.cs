@@ -19,6 +19,7 @@ public sealed class FolderTests : CommandTest
         var settings = SettingsOf("prod", "n3");
         Assert.Equal(("existing", "true"), (settings["initial-cluster-state"], settings["require-auth"]));
         Assert.DoesNotContain(new Installation("n3", settings).Commands(), words => words.Contains("init"));
+        Assert.Matches($"ReadWritePaths=-{settings["backup-dir"]}\n", Read("prod/members/n3/paths.conf"));
         await FailAsync(New, "is not empty");
     }
 

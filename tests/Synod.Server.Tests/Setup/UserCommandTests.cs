@@ -33,6 +33,9 @@ public sealed class UserCommandTests : CommandTest
         await SucceedAsync("put shop/a 1" + Shop);
         await FailAsync("put other 1" + Shop, "permission denied");
         await FailAsync("user add shop --role root" + Shop, "permission denied");
+        await FailAsync("backup ~/saved --profile ~/prod/users/shop", "no backup was saved");
+        await SucceedAsync("user add shop --backup" + Root);
+        await SucceedAsync("backup ~/saved --profile ~/prod/users/shop");
         await SucceedAsync("role add readers --all-data --read-only" + Root);
         await SucceedAsync("user add shop --role readers" + Root);
         await SucceedAsync("user revoke shop --prefix shop/" + Root);
@@ -101,6 +104,7 @@ public sealed class UserCommandTests : CommandTest
         await SucceedAsync("init --config-file ~/prod/members/n1/synod.yaml --data-dir ~/data");
         var options = NodeWithApis.Read(
             PathOf("data"), "--config-file", PathOf("prod/members/n1/synod.yaml"), "--listen-peer-urls", peer,
+            "--backup-dir", PathOf("backups"),
             "--certs", PathOf("prod/members/n1/certs"), $"--listen-s3-urls=https://127.0.0.1:{port + 3}");
         var host = await NodeHost.StartAsync(
             options with { ListenClientUrls = options.AdvertiseClientUrls }, NullLoggerFactory.Instance, Deadline);
