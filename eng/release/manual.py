@@ -14,7 +14,9 @@ def help_texts(program: list[str], words: list[str]) -> collections.abc.Iterator
     """The name and the help of a command, and then those of all commands below it."""
     text = subprocess.check_output([*program, *words, "--help"], encoding="utf-8")
     yield " ".join(["synod", *words]), text
-    for command in re.findall(r"^  (\S+)", text.partition("\nCommands:\n")[2].partition("\n\n")[0], re.MULTILINE):
+    # The first help has a heading for each task.
+    listed = text.partition("\nCommands:\n")[2].partition("\n\n")[0] if words else text.partition("\nExamples:")[0]
+    for command in re.findall(r"^  (\S+)", listed, re.MULTILINE):
         yield from help_texts(program, [*words, command])
 
 
