@@ -17,7 +17,7 @@ internal sealed record UserRights(List<Permission> Permissions, string[] Buckets
 /// <param name="folder">Issues certificates; null without the operator's profile.</param>
 internal sealed class UserActions(ClusterCalls calls, AccessReport report, ClusterFolder? folder)
 {
-    public const string BackupRole = "backup";
+    public const string BackupRole = AccessState.BackupRole;
 
     private readonly AccessClient _access = new(calls);
 
@@ -127,7 +127,7 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
         }
     }
 
-    /// <summary>The prefix keeps a user named like a role, such as backup, from getting that role.</summary>
+    /// <summary>The prefix keeps a user named like a role from getting that role.</summary>
     private static string OwnRoleOf(string user) => $"user:{user}";
 
     private async Task<bool> GrantAsync(string name, UserRights rights)

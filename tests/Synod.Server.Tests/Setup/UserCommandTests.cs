@@ -43,6 +43,7 @@ public sealed class UserCommandTests : CommandTest
         await FailAsync("put shop/a 2" + Shop, "permission denied");
         await SucceedAsync("user remove shop" + Root);
         await SucceedAsync("user remove shop" + Root);
+        await SucceedAsync("certs revoke shop --profile ~/prod");
 
         await FailAsync("user add typo --role reader" + Root, "there is no role");
         await FailAsync("user add typo --bucket UPPER" + Root, "small letters");
