@@ -1,5 +1,4 @@
 using Synod.Hosting.Upkeep;
-using Synod.Storage.Disks;
 
 namespace Synod.Server.Actions;
 

@@ -1,5 +1,4 @@
 using Synod.Server.CommandLine;
-using Synod.Storage.Disks;
 
 namespace Synod.Server.Development;
 

@@ -4,7 +4,6 @@ using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
 using Synod.Objects.Storage;
 using Synod.Server.CommandLine;
-using Synod.Storage.Disks;
 
 namespace Synod.Server.ObjectFiles;
 
