@@ -129,7 +129,11 @@ internal sealed class NodeOpening(NodeSetup setup, OpenParts parts)
                 directory.Save(changed);
                 return null;
             }
-            await context.Links.Progress.StartAsync(_inquiry, setup, () => discovery.LaterList, cancellation);
+            // These settings did not found this cluster. With a copied directory, the original may still run.
+            var record = directory.Record;
+            var hasMoved = record.MemberList.IsEmpty && record.ClusterId != setup.Settings.ClusterId;
+            var start = hasMoved ? setup with { MayFound = false } : setup;
+            await context.Links.Progress.StartAsync(_inquiry, start, () => discovery.LaterList, cancellation);
             address.Watch(context.Board);
             return new NodeLife(context, stores, discovery, parts);
         }

@@ -23,7 +23,7 @@ internal sealed record NodeSetup(
     public ILogger Log { get; } = Loggers.CreateLogger("Synod.Hosting");
 
     /// <summary>Whether the settings, as they were given, let an empty directory found a cluster.</summary>
-    public bool MayFound { get; } = !Settings.ExpectsExistingCluster;
+    public bool MayFound { get; init; } = !Settings.ExpectsExistingCluster;
 
     /// <summary>Whether the keys open with damaged values, because the only member cannot start otherwise.</summary>
     public bool AcceptsLostValues { get; init; }

@@ -1,5 +1,6 @@
 using Synod.Api.Zeo.Tests;
 using Synod.Hosting;
+using Synod.Transport.Tests.World;
 
 namespace Synod.Server.Tests.Apis;
 
@@ -33,6 +34,30 @@ public sealed class MovedNodeTests : IDisposable
                 $"--listen-counter-urls=counter://127.0.0.1:{TestPorts.Take()}");
             return await node.GetAsync("/identity");
         }
+    }
+
+    /// <summary>Otherwise two clusters with one id would grant the same locks.</summary>
+    [Fact]
+    public async Task A_copy_at_a_new_address_waits_for_the_operator()
+    {
+        await (await StartAsync("n1")).DisposeAsync();
+        var copy = Directory.CreateDirectory(Path.Combine(_directory, "copy")).FullName;
+        foreach (var file in Directory.GetFiles(Path.Combine(_directory, "n1")))
+        {
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        }
+        var birth = Path.Combine(copy, "birth");
+        using var log = new CollectedLog(static () => { });
+
+        var start = NodeHost.StartAsync(NodeWithApis.Read(copy, "--name=n1"), log, _deadline.Token);
+        while (!start.IsCompleted && log.CountOf(birth) == 0)
+        {
+            await Task.Delay(20, _deadline.Token);
+        }
+        var hasWaited = !start.IsCompleted;
+        File.Delete(birth);
+        await using var confirmed = await start;
+        Assert.True(hasWaited);
     }
 
     [Fact]
