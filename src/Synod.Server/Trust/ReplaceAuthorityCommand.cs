@@ -71,6 +71,7 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
             _files.Finish();
             output.WriteLine("The authority is replaced: every member refuses the old one.");
             output.WriteLine($"Give {_files.Authority.AuthorityFile} to the clients, so that they refuse it too.");
+            output.WriteLine($"Delete {_files.KeptFolder}, which has the old key, unless another cluster uses it.");
             return ExitCode.Ok;
         }
         Explain(step, names, folder);

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Synod.Server.CommandLine;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Trust;
@@ -9,6 +10,8 @@ namespace Synod.Server.Trust;
 /// </summary>
 internal sealed class ReplacementFiles(string directory)
 {
+    private const int KeptNameDigits = 8;
+
     public CertificateAuthority Authority { get; } = new(directory);
 
     public bool HasBegun => File.Exists(OldFile);
@@ -16,6 +19,9 @@ internal sealed class ReplacementFiles(string directory)
     public X509Certificate2 Old => field ??= HasBegun ? CertificateFiles.Read(OldFile) : Authority.Load();
 
     public X509Certificate2 New => field ??= Next.Load();
+
+    /// <summary>Has a copy of the old authority, because another cluster can still need its key.</summary>
+    public string KeptFolder => Path.Combine(directory, $"replaced-{Old.Thumbprint[..KeptNameDigits]}");
 
     private string Folder => Path.Combine(directory, "replacement");
 
@@ -26,6 +32,7 @@ internal sealed class ReplacementFiles(string directory)
     public void Begin(TimeSpan validity)
     {
         var old = Old.ExportCertificatePem();
+        KeepOld();
         DeleteNext();
         Next.Create(DateTimeOffset.UtcNow, validity);
         CertificateAuthority.Write(OldFile, old, isSecret: false);
@@ -83,6 +90,16 @@ internal sealed class ReplacementFiles(string directory)
     {
         File.Delete(OldFile);
         DeleteNext();
+    }
+
+    private void KeepOld()
+    {
+        UserFiles.CopyInto(KeptFolder, Authority.KeyFileOf("ca"), Authority.AuthorityFile, Authority.RevocationFile);
+        var issued = Path.Combine(directory, "issued");
+        if (Directory.Exists(issued))
+        {
+            UserFiles.CopyInto(Path.Combine(KeptFolder, "issued"), Directory.GetFiles(issued));
+        }
     }
 
     /// <summary>Fails if the folder has other files, because those are the operator's.</summary>

@@ -11,6 +11,7 @@ public sealed class ReplacementTests
         await using var cluster = await TlsCluster.StartAsync(2);
         await cluster.OfflineAsync("user carol");
         cluster.Copy("old", "bob.crt", "bob.key", "carol.crt", "carol.key");
+        var oldKey = await File.ReadAllTextAsync($"{cluster.Certs}/ca.key");
         await cluster.CertsAsync("revoke alice");
         await using var bob = await cluster.RedisAsync(1, "bob");
 
@@ -38,6 +39,12 @@ public sealed class ReplacementTests
         cluster.Copy("n1", "ca.crt");
         await ExpectAsync("^0 The authority is replaced");
         await ExpectAsync("^0 No replacement");
+
+        // Another cluster can still need the old authority.
+        var kept = Assert.Single(Directory.GetDirectories(cluster.Certs, "replaced-*"));
+        Assert.Equal(oldKey, await File.ReadAllTextAsync($"{kept}/ca.key"));
+        Assert.Matches("^0 ", await TlsCluster.SynodAsync("certs", "user", "dave", "--directory", kept));
+        Assert.Matches("^0 ", await TlsCluster.SynodAsync("certs", "revoke", "bob", "--directory", kept));
 
         Assert.True(await cluster.ServesAsync(1, "bob"));
         Assert.False(await cluster.ServesAsync(1, "bob", "old"));
