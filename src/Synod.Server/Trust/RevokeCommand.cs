@@ -14,6 +14,9 @@ namespace Synod.Server.Trust;
 /// <summary><c>synod certs revoke</c>: tells the cluster, and writes the revocation list.</summary>
 internal sealed class RevokeCommand(Option<string> directory)
 {
+    private const string OtherCredentials = "A user's password and S3 access keys stay valid, also keys that were "
+        + "created with the certificate. If it was stolen, run synod user password NAME, which ends them all.";
+
     private readonly Argument<string[]> _names = new("names")
     {
         Description = "Their names. Without any, all of ca.crl is sent again, for example after a restore.",
@@ -126,6 +129,7 @@ internal sealed class RevokeCommand(Option<string> directory)
         {
             await output.WriteLineAsync($"  {member.Name}: {StateOf(member, _ids)}").ConfigureAwait(false);
         }
+        await output.WriteLineAsync(OtherCredentials).ConfigureAwait(false);
         return ExitCode.Ok;
     }
 

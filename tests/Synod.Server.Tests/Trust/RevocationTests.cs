@@ -1,4 +1,11 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Synod.Engine.Requests;
 using Synod.Hosting.Backup;
+using Synod.Hosting.Certificates;
+using Synod.Hosting.Serving;
+using Synod.KeyValue.Access;
 using Synod.Paxos;
 
 namespace Synod.Server.Tests.Trust;
@@ -14,7 +21,7 @@ public sealed class RevocationTests
         await cluster[3].StopAsync();
 
         Assert.Matches(
-            @"^0 .*\s+n0: confirmed\s+n1: confirmed\s+n2: confirmed\s+n3: does not answer",
+            @"^0 .*\s+n0: confirmed\s+n1: confirmed\s+n2: confirmed\s+n3: does not answer.*\s+.*access keys",
             await cluster.CertsAsync("revoke alice"));
         Assert.Empty(await cluster.SendAsync(open, "PING"));
         await AssertOnlyBobAsync(cluster, 0, 1, 2);
@@ -24,6 +31,11 @@ public sealed class RevocationTests
         await AssertOnlyBobAsync(cluster, 0);
         await cluster.StartMemberAsync(3); // Two of four have no leader, so its log stays behind.
         await AssertOnlyBobAsync(cluster, 3);
+
+        // A running member learns too, as after a partition that ends without a majority.
+        await cluster.OfflineAsync("revoke bob");
+        cluster.Copy("n0", "ca.crl");
+        await cluster.UntilAsync(async () => !await cluster.ServesAsync(3, "bob"));
     }
 
     [Fact]
@@ -81,6 +93,43 @@ public sealed class RevocationTests
         BackupFile.Restore(backup, cluster.OptionsOf(0, "restored"));
         await cluster.StartMemberAsync(0, "restored");
         await AssertOnlyBobAsync(cluster, 0);
+    }
+
+    [Fact]
+    public async Task An_open_connection_cannot_write_once_its_member_has_applied_the_revocation()
+    {
+        await using var cluster = await TlsCluster.StartAsync(1);
+        await using var alice = await cluster.RedisAsync(0, "alice");
+        await using var bob = await cluster.RedisAsync(0, "bob");
+        await cluster.UntilAsync(async () => await cluster.SendAsync(alice, "SET k before") == "+OK\r\n");
+
+        Assert.Null(await RevocationKeeper.StoreAsync(cluster.Keys!, Caller.Anonymous, [IdOf(cluster, "alice")]));
+        Assert.Empty(await cluster.SendAsync(alice, "SET k after"));
+        Assert.Matches("before", await cluster.SendAsync(bob, "GET k"));
+    }
+
+    /// <summary>A member of 0.4.0 lists the role, and lets a tool delete it.</summary>
+    [Fact]
+    public async Task A_revocation_that_is_deleted_from_the_log_is_stored_again()
+    {
+        await using var cluster = await TlsCluster.StartAsync(1);
+        await cluster.OfflineAsync("revoke alice");
+        cluster.Copy("n0", "ca.crl");
+        await StoredAsync(1);
+
+        var deletion = new AccessChange(AccessAction.DeleteRole) { Role = "synod:revoked-certificates" };
+        await cluster.Keys!.WriteAsync(Caller.Anonymous, deletion.ToCommand());
+        await StoredAsync(2);
+
+        Task StoredAsync(int times) =>
+            cluster.UntilAsync(() => Task.FromResult(cluster.Log.CountOf("action=CertificateRevoke") == times));
+    }
+
+    /// <summary>The formula is part of the stored data, so it is repeated here.</summary>
+    private static ulong IdOf(TlsCluster cluster, string user)
+    {
+        var serial = File.ReadAllText($"{cluster.Certs}/issued/{user}").Trim();
+        return BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes("/" + serial)));
     }
 
     private static async Task AssertOnlyBobAsync(TlsCluster cluster, params int[] members)

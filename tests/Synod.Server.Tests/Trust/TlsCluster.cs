@@ -5,6 +5,8 @@ using System.Text;
 using Synod.Client;
 using Synod.Client.Etcd;
 using Synod.Hosting;
+using Synod.Hosting.Http;
+using Synod.KeyValue;
 using Synod.Server.CommandLine;
 using Synod.Server.Tests.Apis;
 using Synod.Transport.Tests.World;
@@ -31,6 +33,9 @@ internal sealed class TlsCluster : IAsyncDisposable
     public CollectedLog Log { get; } = new(static () => { });
 
     public CancellationToken Deadline => _deadline.Token;
+
+    /// <summary>The store of the member that has started last.</summary>
+    public KeyValueNode? Keys { get; private set; }
 
     public int[] All => [.. Enumerable.Range(0, _hosts.Length)];
 
@@ -86,8 +91,18 @@ internal sealed class TlsCluster : IAsyncDisposable
             $"--listen-redis-urls=rediss://127.0.0.1:{_ports[member].Redis}",
             "--initial-cluster", string.Join(',', All.Select(each => $"n{each}=https://127.0.0.1:{_ports[each].Peer}")));
 
-    public async Task StartMemberAsync(int member, string data = "data") =>
-        _hosts[member] = await NodeHost.StartAsync(OptionsOf(member, data), Log, Deadline);
+    public async Task StartMemberAsync(int member, string data = "data")
+    {
+        var options = OptionsOf(member, data);
+        var observed = options with { HttpApis = [Observe, .. options.HttpApis.Skip(1)] };
+        _hosts[member] = await NodeHost.StartAsync(observed, Log, Deadline);
+
+        IHttpApi Observe(HostedNode node)
+        {
+            Keys = node.Node;
+            return options.HttpApis[0](node);
+        }
+    }
 
     public Task ReadyAsync(params int[] members) =>
         UntilAsync(() => Task.FromResult(members.All(member => this[member].HasLeader)));
@@ -117,7 +132,9 @@ internal sealed class TlsCluster : IAsyncDisposable
     public async Task<bool> ServesAsync(int member, string user, string folder = "certs")
     {
         using var http = HttpOf(user, member, folder);
-        return await Record.ExceptionAsync(() => http.GetStringAsync("/version", Deadline)) is null;
+        var failure = await Record.ExceptionAsync(() => http.GetStringAsync("/version", Deadline));
+        Deadline.ThrowIfCancellationRequested(); // Otherwise the end of the test's time would count as a refusal.
+        return failure is null;
     }
 
     /// <summary>Calls etcd's JSON API as root.</summary>

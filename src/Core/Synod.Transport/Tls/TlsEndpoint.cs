@@ -101,12 +101,15 @@ public sealed class TlsEndpoint : IDisposable
     internal void Obey(Predicate<ulong> isRevoked) => _review.IsRevoked = isRevoked;
 
     /// <summary>Closes the connection if the cluster has revoked its certificate.</summary>
-    internal void CloseIfRevoked(TlsConnection connection)
+    /// <returns>Whether it is revoked. Another thread can still be closing it.</returns>
+    internal bool CloseIfRevoked(TlsConnection connection)
     {
-        if (Array.Exists(connection.Ids, _review.IsRevoked))
+        var isRevoked = Array.Exists(connection.Ids, _review.IsRevoked);
+        if (isRevoked)
         {
             Close(connection);
         }
+        return isRevoked;
     }
 
     /// <summary>Why the other end would refuse the files in use; null if no reason is known.</summary>

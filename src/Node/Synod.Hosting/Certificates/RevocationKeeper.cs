@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
@@ -8,6 +9,7 @@ using Synod.KeyValue.Access;
 using Synod.KeyValue.Outcomes;
 using Synod.Node;
 using Synod.Node.Machines;
+using Synod.Paxos;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Certificates;
@@ -21,12 +23,15 @@ internal sealed record RevocationProblem(string Text, bool IsFinal);
 internal sealed class RevocationKeeper
 {
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(2);
 
     private readonly NodeTls _tls;
     private readonly RevocationFile _file;
     private readonly ILogger _log;
     private readonly Dictionary<TlsEndpoint, ulong[]> _adopted = [];
-    private int _sharedCount;
+
+    /// <summary>What was last compared. The log can lose ids, because a member of 0.4.0 does not guard them.</summary>
+    private (int OwnCount, ImmutableSortedSet<KeyGrant>? InLog) _shared;
 
     /// <summary>Reads the files. Call it before any port opens.</summary>
     public RevocationKeeper(NodeTls tls, Machine machine, string directory, ILogger log)
@@ -79,6 +84,17 @@ internal sealed class RevocationKeeper
         var loops = parts.Add(new Loops(context.Machine, e => context.Fault.Raise($"revocations cannot be kept: {e}")));
         loops.Repeat(CheckEvery, Save);
         loops.Repeat(CheckEvery, stop => ShareAsync(life.Keys.Service, users, stop));
+        loops.Repeat(AskEvery, stop => AskWithoutLeaderAsync(life, stop));
+    }
+
+    /// <summary>Without a leader the log brings no revocation, but this node still serves local reads.</summary>
+    private async Task AskWithoutLeaderAsync(NodeLife life, CancellationToken stop)
+    {
+        var status = life.Keys.Node.Status;
+        if (!status.Serving || status.Leader == NodeId.None)
+        {
+            await Exchange.AskAsync(life, life.Context.Links.Proofs.IsCurrent, stop).ConfigureAwait(false);
+        }
     }
 
     /// <summary>An entry beyond the limit still holds on this node, through its file.</summary>
@@ -112,7 +128,8 @@ internal sealed class RevocationKeeper
     {
         var own = _tls.Revoked.Own;
         var heard = _tls.Revoked.Heard;
-        if ((own.Count == _sharedCount && heard.IsEmpty)
+        var compared = (own.Count, RevokedCertificates.GrantsIn(keys.AppliedAccess));
+        if ((compared == _shared && heard.IsEmpty)
             || await users.CatchUpAsync().WaitAsync(stop).ConfigureAwait(false) is not null)
         {
             return;
@@ -124,7 +141,8 @@ internal sealed class RevocationKeeper
         {
             return;
         }
-        _sharedCount = own.Count;
+        // After a write the next turn compares again, because the log can already be back at the compared state.
+        _shared = problem is null && !missing.IsEmpty ? default : compared;
         if (problem is not null)
         {
             _log.RevocationsNotShared(problem.Text);

@@ -3,6 +3,7 @@ using Synod.Engine.Membership;
 using Synod.Hosting.Security;
 using Synod.Node;
 using Synod.Node.Cluster;
+using Synod.Paxos;
 using Synod.Storage.Identity;
 using Synod.Transport.Tls;
 
@@ -39,15 +40,18 @@ internal sealed class TrustExchange(NodeTls tls, RevocationFile file)
     }
 
     /// <summary>Asks all members at once. Those that are silent until the cancellation have no report.</summary>
-    public Task<MemberTrust[]> AskAllAsync(NodeLife life, CancellationToken cancellation)
+    public Task<MemberTrust[]> AskAllAsync(NodeLife life, CancellationToken cancellation) =>
+        AskAsync(life, static _ => true, cancellation);
+
+    public Task<MemberTrust[]> AskAsync(NodeLife life, Predicate<NodeId> isAsked, CancellationToken cancellation)
     {
         var self = life.Context.Directory.Record;
         var own = OwnReport(self);
         var question = own.Write();
         var entries = life.Keys.Node.Membership.List?.Members ?? [];
-        return Task.WhenAll(entries.Select(async entry =>
+        return Task.WhenAll(entries.Where(entry => isAsked(entry.Id)).Select(async entry =>
         {
-            var report = entry.Id == self.Node ? own : await AskAsync(entry).ConfigureAwait(false);
+            var report = entry.Id == self.Node ? own : await ReportOfAsync(entry).ConfigureAwait(false);
             var isOlder = report is null && life.Keys.Node.Members.Any(each => each.Id == entry.Id && IsOlder(each));
             return new MemberTrust(entry.ToString(), entry.IsVoter, isOlder, report);
         }));
@@ -55,7 +59,7 @@ internal sealed class TrustExchange(NodeTls tls, RevocationFile file)
         bool IsOlder(Member member) => life.Context.Links.Proofs.IsOlder(member.Id)
             || member.ProductVersion.StartsWith(OlderVersionPrefix, StringComparison.Ordinal);
 
-        async Task<TrustReport?> AskAsync(MemberEntry entry)
+        async Task<TrustReport?> ReportOfAsync(MemberEntry entry)
         {
             if (ClusterInquiry.AddressesOf([entry]).FirstOrDefault() is not { } peer)
             {

@@ -84,7 +84,7 @@ internal sealed class TlsMiddleware(TlsEndpoint tls, SslApplicationProtocol[]? p
                 timeout.Token).ConfigureAwait(false);
             if (secured is not null)
             {
-                // A member that catches up applies a revocation and later writes together. A watch must not get those.
+                // Otherwise a revoked client could write and watch until the next periodic check.
                 transport.Guard = () => tls.CloseIfRevoked(secured);
             }
             return secured;

@@ -7,8 +7,8 @@ namespace Synod.Hosting.Http;
 /// <summary>Both directions of a connection as one asynchronous stream. Disposal leaves the connection open.</summary>
 internal sealed class TransportStream(IDuplexPipe transport) : SequentialStream
 {
-    /// <summary>Runs before bytes pass to the client. It can abort the connection.</summary>
-    public Action? Guard { get; set; }
+    /// <summary>Runs before bytes pass in either direction. It returns true if it aborts the connection.</summary>
+    public Func<bool> Guard { get; set; } = static () => false;
 
     public override bool CanRead => true;
 
@@ -24,7 +24,8 @@ internal sealed class TransportStream(IDuplexPipe transport) : SequentialStream
             transport.Input.AdvanceTo(read.Buffer.Start);
             read = await transport.Input.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
-        var count = (int)Math.Min(read.Buffer.Length, buffer.Length);
+        var isAborted = Guard();
+        var count = isAborted ? 0 : (int)Math.Min(read.Buffer.Length, buffer.Length);
         var taken = read.Buffer.Slice(0, count);
         taken.CopyTo(buffer.Span);
         transport.Input.AdvanceTo(taken.End);
@@ -34,8 +35,11 @@ internal sealed class TransportStream(IDuplexPipe transport) : SequentialStream
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        Guard?.Invoke();
-        await transport.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
+        var isAborted = Guard();
+        if (!isAborted)
+        {
+            await transport.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>TLS sends the alert of a failed handshake with this method.</summary>
