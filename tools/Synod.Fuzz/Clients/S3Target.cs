@@ -119,7 +119,7 @@ internal sealed class S3Target : FuzzTarget
         private HttpHost Host { get; }
 
         public S3Api ApiOf(ObjectStoreNode store) => new(
-            new HostedNode(Node.Store, Host, null!, null!)
+            new HostedNode(Node.Store, Host, null!, null!, null!)
             {
                 Blobs = store.Node,
                 Authenticator = _authenticator,
