@@ -35,9 +35,6 @@ internal sealed class HostUpkeep
     /// <summary>Does not block.</summary>
     public UpkeepFacts Read()
     {
-        var node = _life.Keys.Node;
-        var peers = node.Membership.List?.Members.Where(member => member.Id != node.Status.Self) ?? [];
-        var settings = _life.Context.Settings;
         var last = Newest.Read();
         return new UpkeepFacts
         {
@@ -45,15 +42,14 @@ internal sealed class HostUpkeep
             BackupAgeMax = last is not null && _plan is not null ? _plan.AgeMaxOf(last.Time) : default,
             BackupProblem = _scheduled?.Problem ?? "",
             AuthorityKeyFile = _authorityKey,
-            UnlistedVoters =
-                settings.Discovery is null ? UpkeepRules.UnlistedVoters(peers, settings.InitialCluster) : "",
         };
     }
 
     /// <summary>Renews the facts that need the disk.</summary>
     public void Sample() => _authorityKey = _tls
-        .Where(static tls => tls?.AuthorityFile != tls?.CertificateFile) // A self-signed member needs that key.
-        .Select(static tls => Path.ChangeExtension(tls?.AuthorityFile, ".key")).FirstOrDefault(IsReadable) ?? "";
+        .Select(static tls => Path.ChangeExtension(tls?.AuthorityFile, ".key"))
+        .Except(_tls.Select(static tls => tls?.KeyFile)) // A self-signed member needs that key.
+        .FirstOrDefault(IsReadable) ?? "";
 
     private static bool IsReadable(string? path)
     {

@@ -18,7 +18,4 @@ internal sealed record UpkeepFacts
 
     /// <summary>The private key of a trusted authority, if the member can read it; otherwise empty.</summary>
     public string AuthorityKeyFile { get; init; } = "";
-
-    /// <summary>See <see cref="UpkeepRules.UnlistedVoters"/>.</summary>
-    public string UnlistedVoters { get; init; } = "";
 }

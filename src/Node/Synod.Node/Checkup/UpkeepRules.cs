@@ -1,8 +1,3 @@
-using Synod.Engine.Membership;
-using Synod.Hosting;
-using Synod.Node.Cluster;
-using Synod.Node.Strength;
-
 namespace Synod.Node.Checkup;
 
 /// <summary>The findings about backups and neglected settings.</summary>
@@ -35,21 +30,5 @@ internal static class UpkeepRules
                 $"it can read {facts.AuthorityKeyFile}, which can issue a certificate for any user or member",
                 "Move that file to a machine that is no member.");
         }
-        if (facts.UnlistedVoters.Length > 0)
-        {
-            yield return new(
-                "initial_cluster", member,
-                $"it was started with a list of members that lacks {facts.UnlistedVoters}",
-                "Update --initial-cluster, or Members in an application, because a member that loses its disk asks "
-                + "those addresses. The finding ends with its next restart.");
-        }
     }
-
-    /// <summary>The voters whose addresses are not in <c>--initial-cluster</c>, in its form; otherwise empty.</summary>
-    public static string UnlistedVoters(IEnumerable<MemberEntry> peers, IReadOnlyList<ClusterMember> initial) =>
-        string.Join(
-            ',',
-            from voter in ClusterInquiry.AddressesOf(peers.Where(StrengthRules.ShouldVote))
-            where initial.All(listed => listed.PeerUrl != voter.PeerUrl)
-            select $"{voter.Name}={voter.PeerUrl}");
 }

@@ -68,7 +68,6 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
         BackupAgeMax = Time(ref r),
         BackupProblem = r.Text(),
         AuthorityKeyFile = r.Text(),
-        UnlistedVoters = r.Text(),
     };
 
     private static void Write(ByteWriter writer, UpkeepFacts facts)
@@ -77,7 +76,6 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
         Write(writer, facts.BackupAgeMax);
         Write(writer, facts.BackupProblem);
         Write(writer, facts.AuthorityKeyFile);
-        Write(writer, facts.UnlistedVoters);
     }
 
     private static CopyReport ReadCopy(ref ByteReader r) =>

@@ -1,6 +1,3 @@
-using Synod.Engine.Membership;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Node.Checkup;
 
 namespace Synod.Node.Tests.Checkup;
@@ -20,23 +17,6 @@ public sealed class UpkeepTests
         UpkeepFacts[] members = [UpkeepFacts.None, new() { BackupAgeMax = TimeSpan.FromHours(hoursMax) }];
         var backup = BackupAge.Of(Now - (hours * TimeSpan.FromHours(1)), Now, members);
         Assert.Equal(check, CheckRules.Findings(new(Now, []) { Backup = backup }).SingleOrDefault()?.Check);
-    }
-
-    [Fact]
-    public void A_voter_whose_address_is_not_in_the_initial_cluster_is_listed()
-    {
-        MemberEntry[] peers =
-        [
-            new(new(2), 2, "n2", "http://b:2380", MemberRole.Voter),
-            new(new(3), 3, "n3", "http://moved:2380", MemberRole.Voter),
-            new(new(4), 4, "n4", "http://d:2380", MemberRole.Learner),
-        ];
-        ClusterMember[] initial = [new("n2", new NodeUrl("b", 2380)), new("n3", new NodeUrl("c", 2380))];
-        var facts = new MemberFacts { Upkeep = new() { UnlistedVoters = UpkeepRules.UnlistedVoters(peers, initial) } };
-
-        var finding = Assert.Single(CheckRules.Findings(new(Now, [new("n1", facts)])));
-
-        Assert.EndsWith("lacks n3=http://moved:2380", finding.Problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -27,7 +27,6 @@ public sealed class ReportPacketTests
                 BackupAgeMax = TimeSpan.FromHours(1),
                 BackupProblem = "d",
                 AuthorityKeyFile = "e",
-                UnlistedVoters = "f",
             },
             Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],
         },
