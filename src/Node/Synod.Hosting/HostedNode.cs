@@ -122,6 +122,11 @@ public sealed class HostedNode
         var began = Http.Time.GetTimestamp();
         var client = new AuditClient(Authenticator.Audit, "application", null, "");
         var summary = await BackupAsync(destination, client, cancellationToken).ConfigureAwait(false);
+        if (destination is FileStream or BufferedStream)
+        {
+            // The buffer can hide a full disk. Other streams need not support a flush.
+            await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
+        }
         if (summary.Warning is null)
         {
             CountBackup((int)Http.Time.GetElapsedTime(began).TotalSeconds);

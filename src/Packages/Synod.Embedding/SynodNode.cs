@@ -141,8 +141,8 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Creates the data directory of a member of a new cluster from a backup. Call it for every fixed member with the
-    /// same backup, before its first start. With discovery, call it on one instance only. Nothing is written unless the
-    /// whole backup is intact.
+    /// same backup, before its first start. With discovery, call it on one instance only. The directory stays empty
+    /// unless the whole backup is intact.
     /// </summary>
     /// <param name="backup">What <see cref="BackupAsync"/> has written.</param>
     /// <param name="options">The settings with which the node will start.</param>

@@ -48,6 +48,19 @@ public sealed class EmbeddedBackupTests : RowsTest
     }
 
     [Fact]
+    public async Task A_backup_that_has_only_reached_a_buffer_does_not_count()
+    {
+        var node = await StartAsync<Billing>();
+        using var full = new MemoryStream(new byte[1]);
+        var buffer = new BufferedStream(full, 1 << 20);
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => node.BackupAsync(buffer));
+
+        Assert.Null(await NewestAsync());
+        Assert.Throws<NotSupportedException>(buffer.Dispose);
+    }
+
+    [Fact]
     public async Task A_restore_says_that_later_revocations_are_lost()
     {
         using var output = new StringWriter();

@@ -9,6 +9,7 @@ namespace Synod.Hosting.Upkeep;
 internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger log)
 {
     private const string UnfinishedMark = ".unfinished-";
+    private const string DamagedEnding = ".damaged";
     private const int LinuxWouldBlock = 11;
     private const int MacWouldBlock = 35;
     private const int WindowsSharingViolation = unchecked((int)0x80070020);
@@ -23,11 +24,8 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
         return !Path.IsPathRooted(way) && way.Split(Path.DirectorySeparatorChar)[0] != "..";
     }
 
-    /// <summary>The backups of all clusters.</summary>
-    public List<BackupName> List() => [.. Names().Select(BackupName.Parse).OfType<BackupName>()];
-
-    /// <summary>Writes and verifies the backup of the present period, unless it exists. Then it prunes.</summary>
-    /// <returns>The file of the period; null while another member writes it.</returns>
+    /// <summary>Verifies the backup of the present period, and writes it first if it is missing or damaged.</summary>
+    /// <returns>The file of the period; null while another member uses the folder.</returns>
     public async Task<BackupName?> CoverAsync(BackupStamp now, Func<Stream, Task> write, CancellationToken stop)
     {
         using var held = TryLock(now);
@@ -35,32 +33,47 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
         {
             return null;
         }
-        if (List().Find(file => plan.Covers(file.Stamp, now)) is not { } name)
-        {
-            name = await WriteAsync(now, write, stop).ConfigureAwait(false);
-        }
-        else if (plan.Surplus(List(), name).Count > 0)
-        {
-            // Its writer has not pruned, and the file can have changed since it was verified.
-            Verify(PathOf(name.ToString()), stop);
-        }
-        else
-        {
-            return name;
-        }
+        var name = FindIntact(now, stop);
+        name ??= await WriteAsync(now, write, stop).ConfigureAwait(false);
         files.SyncDirectory(plan.Directory);
-        foreach (var path in plan.Surplus(List(), name).Select(old => PathOf(old.ToString())))
+        return name;
+    }
+
+    /// <summary>Deletes the files that a result of <see cref="CoverAsync"/> replaces.</summary>
+    public void Prune(BackupName verified)
+    {
+        foreach (var path in plan.Surplus(List(), verified).Select(old => PathOf(old.ToString())))
         {
             files.Delete(path);
             log.BackupDeleted(path);
         }
-        return name;
     }
 
     private static BackupSummary Verify(string path, CancellationToken stop)
     {
         using var file = File.OpenRead(path);
         return new ArchiveReader(file, null, stop).ReadAll(static _ => { });
+    }
+
+    /// <summary>A name proves nothing, because the server of a mount can lose what it has acknowledged.</summary>
+    private BackupName? FindIntact(BackupStamp now, CancellationToken stop)
+    {
+        foreach (var name in List().Where(file => plan.Covers(file.Stamp, now)))
+        {
+            var path = PathOf(name.ToString());
+            try
+            {
+                Verify(path, stop);
+                return name;
+            }
+            catch (BackupException e)
+            {
+                // Under its name, it would count among the files that stay. Parts of it can still be restored.
+                files.Move(path, path + DamagedEnding);
+                log.BackupSetAside(path + DamagedEnding, e.Message);
+            }
+        }
+        return null;
     }
 
     private async Task<BackupName> WriteAsync(BackupStamp now, Func<Stream, Task> write, CancellationToken stop)
@@ -105,6 +118,8 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
             return null;
         }
     }
+
+    private List<BackupName> List() => [.. Names().Select(BackupName.Parse).OfType<BackupName>()];
 
     private IReadOnlyList<string> Names() => files.FilesIn(plan.Directory);
 

@@ -30,11 +30,16 @@ internal sealed class ScheduledBackups(NodeLife life, BackupPlan plan, NewestBac
 
     public void Start() => _loops.Repeat(LookEvery, LookAsync);
 
-    public async ValueTask DisposeAsync() => await _loops.DisposeAsync().AsTask().WaitAsync(StopWaitMax)
+    /// <summary>A cancelled attempt cleans its folder on the thread that cancels it, which can then hang.</summary>
+    public async ValueTask DisposeAsync() => await Task.Run(() => _loops.DisposeAsync().AsTask()).WaitAsync(StopWaitMax)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task LookAsync(CancellationToken stop)
     {
+        if (life.TimeOfDay.Read() is null)
+        {
+            return; // With a wrong clock of its own, this member would fill a later period with today's data.
+        }
         if (newest.Now is not { } now || (_last is not null && plan.Covers(_last.Stamp, now)))
         {
             return;
@@ -66,24 +71,24 @@ internal sealed class ScheduledBackups(NodeLife life, BackupPlan plan, NewestBac
     private async Task CoverAsync(BackupStamp now, CancellationToken stop)
     {
         _dueSince ??= now;
-        // A file also counts if its member was killed before it could report it, or has failed to prune.
-        newest.Add([.. _folder.List().Where(static file => !file.LacksContent).Select(static file => file.Stamp)]);
-        _last = await _folder.CoverAsync(now, file => WriteAsync(file, stop), stop).ConfigureAwait(false);
-        if (_last is null)
+        var name = await _folder.CoverAsync(now, file => WriteAsync(file, stop), stop).ConfigureAwait(false);
+        if (name is null)
         {
             return;
         }
-        _dueSince = null;
-        _failures = 0;
-        if (_last.LacksContent)
+        if (name.LacksContent)
         {
-            _failure = $"{_last} lacks S3 objects that no member has. synod backup verify names them";
+            _failure = $"{name} lacks S3 objects that no member has. synod backup verify names them";
         }
         else
         {
             _failure = null;
-            newest.Add([_last.Stamp]);
+            newest.Add([name.Stamp]);
         }
+        _folder.Prune(name);
+        _last = name;
+        _dueSince = null;
+        _failures = 0;
     }
 
     private async Task WriteAsync(Stream file, CancellationToken stop)

@@ -21,26 +21,26 @@ public sealed class BackupFolderTests : IDisposable
     [Fact]
     public async Task Two_members_write_one_file_for_a_period()
     {
-        var first = await Folder.CoverAsync(On(1), async file =>
+        var first = await CoverAsync(On(1), async file =>
         {
-            Assert.Null(await Folder.CoverAsync(On(1), WriteAsync, default));
+            Assert.Null(await CoverAsync(On(1), WriteAsync));
             await WriteAsync(file);
-        }, default);
+        });
 
-        Assert.Equal(first, await Folder.CoverAsync(On(1.5), WriteAsync, default));
+        Assert.Equal(first, await CoverAsync(On(1.5), WriteAsync));
         AssertFiles(new BackupName(On(1)));
     }
 
     [Fact]
     public async Task A_file_that_fails_its_verification_replaces_nothing()
     {
-        await Folder.CoverAsync(On(1), WriteAsync, default);
+        await CoverAsync(On(1), WriteAsync);
 
-        await Assert.ThrowsAsync<BackupException>(() => Folder.CoverAsync(On(2), async file =>
+        await Assert.ThrowsAsync<BackupException>(() => CoverAsync(On(2), async file =>
         {
             await WriteAsync(file);
             file.SetLength(file.Position - 1);
-        }, default));
+        }));
 
         AssertFiles(new BackupName(On(1)));
     }
@@ -48,41 +48,46 @@ public sealed class BackupFolderTests : IDisposable
     [Fact]
     public async Task A_backup_stops_at_the_reserve_and_gives_its_space_back()
     {
-        await Folder.CoverAsync(On(1), WriteAsync, default);
+        await CoverAsync(On(1), WriteAsync);
         var written = 0L;
 
-        await Assert.ThrowsAsync<IOException>(() => Folder.CoverAsync(On(2), async file =>
+        await Assert.ThrowsAsync<IOException>(() => CoverAsync(On(2), async file =>
         {
             using var reserving = new ReservingStream(file, () => ((5 << 20) - file.Length, 3 << 20));
             for (; written < 5 << 20; written += 1 << 18)
             {
                 await reserving.WriteAsync(new byte[1 << 18]);
             }
-        }, default));
+        }));
 
         Assert.Equal(2 << 20, written);
         AssertFiles(new BackupName(On(1)));
     }
 
-    [Fact]
-    public async Task A_file_that_is_found_is_verified_before_it_replaces_another_one()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_damaged_file_of_the_period_is_set_aside_and_written_again(bool hasOlderFile)
     {
-        await Folder.CoverAsync(On(1), WriteAsync, default);
+        if (hasOlderFile)
+        {
+            await CoverAsync(On(1), WriteAsync);
+        }
         var found = Path.Combine(_directory.FullName, new BackupName(On(2)).ToString());
         await File.WriteAllTextAsync(found, "damaged");
-        await Assert.ThrowsAsync<BackupException>(() => Folder.CoverAsync(On(2), WriteAsync, default));
 
-        File.Copy(Path.Combine(_directory.FullName, new BackupName(On(1)).ToString()), found, overwrite: true);
-        await Folder.CoverAsync(On(2), WriteAsync, default);
+        Assert.Equal(new BackupName(On(2.5)), await CoverAsync(On(2.5), WriteAsync));
 
-        AssertFiles(new BackupName(On(2)));
+        Assert.Equal("damaged", await File.ReadAllTextAsync(found + ".damaged"));
+        File.Delete(found + ".damaged");
+        AssertFiles(new BackupName(On(2.5)));
     }
 
     [Fact]
     public async Task A_backup_that_lacks_content_says_so_in_its_name()
     {
-        await Folder.CoverAsync(On(1), WriteAsync, default);
-        await Folder.CoverAsync(On(2), file => WriteWithLossesAsync(file, ["photos/cat"]), default);
+        await CoverAsync(On(1), WriteAsync);
+        await CoverAsync(On(2), file => WriteWithLossesAsync(file, ["photos/cat"]));
         AssertFiles(new(On(1)), new(On(2), LacksContent: true));
     }
 
@@ -98,6 +103,16 @@ public sealed class BackupFolderTests : IDisposable
             await archive.WriteAsync(RecordKind.Loss, name);
         }
         await archive.WriteAsync(RecordKind.StoreEnd, "nothing");
+    }
+
+    private async Task<BackupName?> CoverAsync(BackupStamp now, Func<Stream, Task> write)
+    {
+        var name = await Folder.CoverAsync(now, write, default);
+        if (name is not null)
+        {
+            Folder.Prune(name);
+        }
+        return name;
     }
 
     private void AssertFiles(params BackupName[] expected) => Assert.Equal(
