@@ -40,7 +40,7 @@ internal static class HostedApis
             metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options), upkeep)).Read;
         http.NodePages["/identity"] = new IdentityPage(keys.Node);
         http.NodePages[TimePage.Path] = new TimePage(life.TimeOfDay);
-        var hosted = new HostedNode(keys.Service, http, life, roundTrips, upkeep.Newest)
+        var hosted = new HostedNode(keys.Service, http, life, roundTrips, upkeep)
         {
             Options = options,
             Authenticator = new Authenticator(keys.Service, options.Authentication, http.Time, setup.Log)

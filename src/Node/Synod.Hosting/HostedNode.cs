@@ -28,16 +28,15 @@ public sealed class HostedNode
 {
     private readonly NodeLife _life;
     private readonly RoundTripSampler _roundTrips;
-    private readonly NewestBackup _newestBackup;
 
     internal HostedNode(
-        KeyValueNode node, HttpHost http, NodeLife life, RoundTripSampler roundTrips, NewestBackup newestBackup)
+        KeyValueNode node, HttpHost http, NodeLife life, RoundTripSampler roundTrips, HostUpkeep upkeep)
     {
         Node = node;
         Http = http;
         _life = life;
         _roundTrips = roundTrips;
-        _newestBackup = newestBackup;
+        Upkeep = upkeep;
     }
 
     /// <summary>The node: it executes requests.</summary>
@@ -116,6 +115,8 @@ public sealed class HostedNode
     /// <inheritdoc cref="NodeHealth.Content"/>
     internal ContentReport? Content => _life.Health.Content;
 
+    internal HostUpkeep Upkeep { get; }
+
     /// <inheritdoc cref="NodeHost.BackupAsync"/>
     public async Task<BackupSummary> BackupAsync(Stream destination, CancellationToken cancellationToken = default)
     {
@@ -176,14 +177,16 @@ public sealed class HostedNode
     /// <summary>Notes that a caller has saved a good backup, which began so many seconds ago.</summary>
     internal void CountBackup(int ageSeconds)
     {
-        if (_newestBackup.Now is { } now && ageSeconds <= now.Time.ToUnixTimeSeconds())
+        if (Upkeep.Newest.Now is { } now && ageSeconds <= now.Time.ToUnixTimeSeconds())
         {
-            _newestBackup.Add([now with { Time = now.Time.AddSeconds(-ageSeconds) }]);
+            Upkeep.Newest.Add([now with { Time = now.Time.AddSeconds(-ageSeconds) }]);
         }
     }
 
     internal Task<BackupSummary> BackupAsync(Stream destination, AuditClient client, CancellationToken cancellation) =>
         client.RunAsync(
             "backup", default,
-            () => Task.Run(() => _life.BackupAsync(destination, cancellation), CancellationToken.None));
+            () => Upkeep.Turns.RunRequestedAsync(
+                () => Task.Run(() => _life.BackupAsync(destination, cancellation), CancellationToken.None),
+                cancellation));
 }

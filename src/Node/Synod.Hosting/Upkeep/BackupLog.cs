@@ -10,6 +10,9 @@ internal static partial class BackupLog
     [LoggerMessage(LogLevel.Information, "deleted the old backup {File}")]
     public static partial void BackupDeleted(this ILogger log, string file);
 
+    [LoggerMessage(LogLevel.Information, "the scheduled backup begins again after a requested one")]
+    public static partial void BackupGaveWay(this ILogger log);
+
     [LoggerMessage(LogLevel.Error, "a scheduled backup has failed, and is repeated in {Seconds:f0} s: {Reason}")]
     public static partial void ScheduledBackupFailed(this ILogger log, double seconds, string reason);
 

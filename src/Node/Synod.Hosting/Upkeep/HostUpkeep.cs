@@ -25,12 +25,14 @@ internal sealed class HostUpkeep
         Newest = parts.Add(new NewestBackup(life));
         if (plan is not null)
         {
-            _scheduled = parts.Add(new ScheduledBackups(life, plan, Newest, new(audit, "node", null, "")));
+            _scheduled = parts.Add(new ScheduledBackups(life, plan, Newest, Turns, new(audit, "node", null, "")));
             _scheduled.Start();
         }
     }
 
     public NewestBackup Newest { get; }
+
+    public BackupTurns Turns { get; } = new();
 
     /// <summary>Does not block.</summary>
     public UpkeepFacts Read()

@@ -7,8 +7,8 @@ using Synod.Storage.Disks;
 namespace Synod.Hosting.Upkeep;
 
 /// <summary>Carries out a <see cref="BackupPlan"/>. One loop does all the work, so backups never pile up.</summary>
-internal sealed class ScheduledBackups(NodeLife life, BackupPlan plan, NewestBackup newest, AuditClient audit)
-    : IAsyncDisposable
+internal sealed class ScheduledBackups(
+    NodeLife life, BackupPlan plan, NewestBackup newest, BackupTurns turns, AuditClient audit) : IAsyncDisposable
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
@@ -55,6 +55,10 @@ internal sealed class ScheduledBackups(NodeLife life, BackupPlan plan, NewestBac
         {
             await CoverAsync(now, stop).ConfigureAwait(false);
         }
+        catch (BackupGaveWayException)
+        {
+            life.Context.Setup.Log.BackupGaveWay();
+        }
 #pragma warning disable CA1031 // No failure of a backup may stop the node, or the later backups.
         catch (Exception e)
 #pragma warning restore CA1031
@@ -100,6 +104,8 @@ internal sealed class ScheduledBackups(NodeLife life, BackupPlan plan, NewestBac
             return (folder.FreeBytes, BackupReserve.BytesOf(folder, data, storedBytes));
         });
         var subject = AuditObject.Of("directory", plan.Directory);
-        await audit.RunAsync("backup", subject, () => life.BackupAsync(reserving, stop)).ConfigureAwait(false);
+        await turns.RunScheduledAsync(
+            turn => audit.RunAsync("backup", subject, () => life.BackupAsync(reserving, turn)), stop)
+            .ConfigureAwait(false);
     }
 }
