@@ -112,6 +112,19 @@ public sealed class ScheduledBackupTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(0, await secured.Cluster.MetricAsync(secured.First, "synod_backup_overdue"));
     }
 
+    [Fact]
+    public async Task A_snapshot_of_the_only_store_satisfies_the_check_but_is_no_known_backup()
+    {
+        await using var cluster = await TestCluster.StartAsync(output, 1);
+        var asked = $"--endpoints {cluster.Endpoints}";
+        Assert.Contains("no_backup", (await ShellAsync($"synod check {asked}")).Output);
+
+        Assert.Equal(0, (await ShellAsync($"synod snapshot save {_folder}/keys.db {asked}")).ExitCode);
+
+        Assert.DoesNotContain("no_backup", (await ShellAsync($"synod check {asked}")).Output);
+        Assert.Equal(1, await cluster.MetricAsync(cluster.Nodes[0], "synod_backup_overdue"));
+    }
+
     [Theory]
     [InlineData("--backup-keep 3", "--backup-keep: it needs --backup-dir")]
     [InlineData("--backup-dir d/b --backup-keep 0 --backup-schedule 6h", "(?s)outside the data.*at least 1.*no cron")]

@@ -112,7 +112,7 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
             {
                 await _check.AdmitAsync(endpoint, silence.Token).ConfigureAwait(false);
                 var askedAt = Stopwatch.GetTimestamp();
-                using var response = await client.GetAsync("/backup", silence.Token).ConfigureAwait(false);
+                using var response = await client.GetAsync("/backup?confirms", silence.Token).ConfigureAwait(false);
                 if (response.IsSuccessStatusCode)
                 {
                     _source = (endpoint, askedAt);

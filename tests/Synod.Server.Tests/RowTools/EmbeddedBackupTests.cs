@@ -32,7 +32,11 @@ public sealed class EmbeddedBackupTests : RowsTest
     {
         var node = await StartAsync<Billing>(options => options.DataDirectory = PathOf("data"));
         await WaitForMetricAsync("synod_node_ready 1");
+        await RunAsync(0, "snapshot", "save", PathOf("only the keys"));
+        await Http.GetByteArrayAsync(new Uri($"{Endpoint}/backup?confirms"));
+        Assert.Contains("no_backup", await RunAsync(1, "check"), StringComparison.Ordinal);
         await Http.GetByteArrayAsync(new Uri($"{Endpoint}/backup"));
+        Assert.DoesNotContain("no_backup", await RunAsync(1, "check"), StringComparison.Ordinal);
         using var future = await Http.PostAsync(new Uri($"{Endpoint}/backup/saved?age=-5"), null);
         Assert.Equal(HttpStatusCode.BadRequest, future.StatusCode);
         Assert.Null(await NewestAsync());

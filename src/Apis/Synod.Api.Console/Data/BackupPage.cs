@@ -46,7 +46,11 @@ internal static class BackupPage
         }
         try
         {
-            await node.BackupAsync(http.Response.Body, client, http.RequestAborted).ConfigureAwait(false);
+            var sent = await node.BackupAsync(http.Response.Body, client, http.RequestAborted).ConfigureAwait(false);
+            if (sent.Warning is null && !http.Request.Query.ContainsKey("confirms"))
+            {
+                node.Upkeep.NoteUnconfirmedBackup();
+            }
         }
         catch (BackupException e) when (!http.Response.HasStarted)
         {

@@ -91,6 +91,7 @@ public sealed class EtcdApi : IHttpApi
             AnswersBytesMax = node.Memory.AnswersBytesMax,
             WatchBacklogsBytesMax = node.Memory.WatchBacklogsBytesMax,
             Origin = () => node.Node.Node.Membership.List?.Origin ?? 0,
+            SnapshotSent = node.Upkeep.NoteSnapshot,
             IsStalled = () => node.AreKeysStalled,
             FaultElsewhere = () => node.OwnState.Stores.FirstOrDefault(
                 static status => status.Condition == StoreCondition.Stopped) switch

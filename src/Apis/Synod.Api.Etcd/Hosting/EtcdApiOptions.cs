@@ -92,6 +92,9 @@ public sealed class EtcdApiOptions
     /// <summary>Returns whether the disk or the apply thread of the keys has stalled.</summary>
     internal Func<bool> IsStalled { get; init; } = static () => false;
 
+    /// <summary>Runs when a whole snapshot has been sent.</summary>
+    internal Action SnapshotSent { get; init; } = static () => { };
+
     /// <summary>
     /// Returns why the node with all its stores is not ready, or null. It is the check <c>stores</c> of <c>/readyz</c>;
     /// without it, that page checks only the keys.

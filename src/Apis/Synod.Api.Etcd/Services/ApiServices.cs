@@ -56,7 +56,8 @@ internal sealed class ApiServices : IDisposable
             .. direct.Select(static method => method.Method),
             new UnaryMethod(Service(KvService.Name), "Compact", kv.Compact),
             new WatchMethod(Service("etcdserverpb.Watch"), streams) { WaitsForOthers = true },
-            .. new MaintenanceService(node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes))
+            .. new MaintenanceService(
+                node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes), options.SnapshotSent)
                 .MethodsOf(Service("etcdserverpb.Maintenance")),
             .. new HealthService(node, time).MethodsOf(Service("grpc.health.v1.Health")),
             .. new AuthService(Service("etcdserverpb.Auth"), node, authenticator, identity).Methods,

@@ -10,7 +10,7 @@ namespace Synod.Api.Etcd.Services;
 
 /// <summary>Implements the service <c>Maintenance</c>.</summary>
 internal sealed class MaintenanceService(
-    INode node, ApiIdentity identity, TimeProvider time, Func<StoreSize, long> quotaOf)
+    INode node, ApiIdentity identity, TimeProvider time, Func<StoreSize, long> quotaOf, Action snapshotSent)
 {
     private readonly MaintenanceCalls _calls = new(node, identity, time);
 
@@ -27,7 +27,7 @@ internal sealed class MaintenanceService(
         service.Unary("MoveLeader", MoveLeaderRequest.Parser, InSteps<MoveLeaderRequest>(_calls.MoveLeaderAsync)),
         new ServerStreamMethod<SnapshotRequest>(
             service, "Snapshot", SnapshotRequest.Parser,
-            (_, context, ends) => new SnapshotFile(node, identity).ReadAsync(context, ends)),
+            (_, context, ends) => new SnapshotFile(node, identity, snapshotSent).ReadAsync(context, ends)),
     ];
 
     /// <summary>These calls end by themselves, so only their deadline abandons them.</summary>

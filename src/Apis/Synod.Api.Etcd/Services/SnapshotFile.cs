@@ -13,7 +13,7 @@ namespace Synod.Api.Etcd.Services;
 /// The answers of <c>Snapshot</c>: this member's keys and leases at one revision as an etcd database file. The SHA-256
 /// of the file follows, because etcd's clients check it.
 /// </summary>
-internal sealed class SnapshotFile(INode node, ApiIdentity identity)
+internal sealed class SnapshotFile(INode node, ApiIdentity identity, Action sent)
 {
     private const int PieceBytesMax = 256 << 10;
 
@@ -40,6 +40,7 @@ internal sealed class SnapshotFile(INode node, ApiIdentity identity)
             }
             yield return AnswerOf(snapshot, hash.GetHashAndReset(), remaining: 0);
             result = AuditResult.Done;
+            sent();
         }
         finally
         {

@@ -1,34 +1,35 @@
 using System.Text;
 using Synod.Node;
 using Synod.Node.Backup;
+using Synod.Node.Checkup;
 using Synod.Node.Machines;
 using Synod.Storage.Disks;
 
 namespace Synod.Hosting.Upkeep;
 
 /// <summary>
-/// Knows when the newest good backup of the cluster began. Members learn it from each other's reports, and each keeps
+/// Knows when the newest backup of one kind began. Members learn it from each other's reports, and each keeps
 /// it in a small file. So it changes no store, and outlasts the member that took the backup. Any thread may use it.
 /// </summary>
 internal sealed class NewestBackup : IAsyncDisposable
 {
-    private const string NoteName = "last-backup";
-
     private static readonly TimeSpan SaveEvery = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly NodeLife _life;
+    private readonly Func<UpkeepFacts, BackupStamp?> _reported;
     private readonly IFileSystem _files;
     private readonly string _path;
     private readonly Loops _loops;
     private volatile BackupStamp? _known;
     private BackupStamp? _saved;
 
-    public NewestBackup(NodeLife life)
+    public NewestBackup(NodeLife life, string noteName, Func<UpkeepFacts, BackupStamp?> reported)
     {
         _life = life;
+        _reported = reported;
         _files = life.Context.Machine.Files;
-        _path = Path.Combine(life.Context.Directory.Files.Path, NoteName);
+        _path = Path.Combine(life.Context.Directory.Files.Path, noteName);
         _loops = new Loops(life.Context.Machine, e => life.Context.Fault.ThreadFailed("backups", e));
         UseNote(() => _saved = BackupStamp.Parse(Encoding.ASCII.GetString(_files.ReadAll(_path) ?? [])));
         _known = _saved;
@@ -44,7 +45,8 @@ internal sealed class NewestBackup : IAsyncDisposable
     public BackupStamp? Read()
     {
         var reports = _life.Context.Links.Reports;
-        Add([.. _life.Keys.Node.Members.Select(member => reports.FactsOf(member.Id)?.Upkeep.LastBackup)]);
+        var facts = _life.Keys.Node.Members.Select(member => reports.FactsOf(member.Id)?.Upkeep ?? UpkeepFacts.None);
+        Add([.. facts.Select(_reported)]);
         return Now is { } now ? BackupStamp.Newest([_known], now) : null;
     }
 

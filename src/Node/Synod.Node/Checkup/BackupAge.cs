@@ -8,8 +8,8 @@ namespace Synod.Node.Checkup;
 /// <param name="IsOverdue">Whether it is too old, or none is known.</param>
 internal sealed record BackupAge(DateTimeOffset? Began, long? AgeSeconds, bool IsOverdue)
 {
-    /// <summary>A daily script may fail once.</summary>
-    private static readonly TimeSpan UnscheduledMax = TimeSpan.FromDays(2);
+    /// <summary>A weekly script is enough.</summary>
+    public static readonly TimeSpan UnscheduledMax = TimeSpan.FromDays(8);
 
     /// <summary>The age in words, such as <c>3 hours</c>.</summary>
     public string? Age => AgeSeconds switch

@@ -32,7 +32,7 @@ internal static class CheckRules
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => UpkeepRules.OfSettings(member.Name, member.Facts!.Upkeep)),
-            .. UpkeepRules.OfBackup(cluster.Backup),
+            .. UpkeepRules.OfBackup(cluster),
             .. OfUsers(cluster), .. OfVersions(cluster.Members), .. OfMissingFacts(cluster.Members),
         ];
         return [.. all.GroupBy(static finding => finding.Check).SelectMany(static same => same)];

@@ -13,6 +13,12 @@ internal sealed record UpkeepFacts
     /// <summary>The age at which that backup is overdue by its schedule; zero without a schedule.</summary>
     public TimeSpan BackupAgeMax { get; init; }
 
+    /// <summary>
+    /// When a backup may last have been saved without a confirmation, or null. Clients such as curl and etcdctl send
+    /// none, and a member of release 0.4.0 does not report its backups.
+    /// </summary>
+    public BackupStamp? UnconfirmedBackup { get; init; }
+
     /// <summary>Why its last scheduled backup is not good; otherwise empty.</summary>
     public string BackupProblem { get; init; } = "";
 

@@ -6,10 +6,11 @@ internal static class UpkeepRules
     private const string BackupRemedy =
         "Start the voters with --backup-dir, or run synod backup regularly. An application sets BackupDirectory.";
 
-    public static IEnumerable<Finding> OfBackup(BackupAge? backup) => backup switch
+    public static IEnumerable<Finding> OfBackup(ClusterFacts cluster) => cluster.Backup switch
     {
+        _ when MayHaveScript(cluster) => [],
         { Began: null } => [new("no_backup", "", "no backup of this cluster is known", BackupRemedy)],
-        { IsOverdue: true } => [new("backup_old", "", $"the newest backup is {backup.Age} old", BackupRemedy)],
+        { IsOverdue: true } backup => [new("backup_old", "", $"the newest backup is {backup.Age} old", BackupRemedy)],
         _ => [],
     };
 
@@ -30,5 +31,13 @@ internal static class UpkeepRules
                 $"it can read {facts.AuthorityKeyFile}, which can issue a certificate for any user or member",
                 "Move that file to a machine that is no member.");
         }
+    }
+
+    /// <summary>The check must not fail for a cluster whose script takes backups, but cannot confirm them.</summary>
+    private static bool MayHaveScript(ClusterFacts cluster)
+    {
+        var members = cluster.Members.Select(static member => member.Facts?.Upkeep ?? UpkeepFacts.None).ToList();
+        return members.TrueForAll(static member => member.BackupAgeMax == TimeSpan.Zero)
+            && members.Exists(member => cluster.Now - member.UnconfirmedBackup?.Time <= BackupAge.UnscheduledMax);
     }
 }

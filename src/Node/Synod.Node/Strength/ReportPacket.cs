@@ -65,6 +65,7 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
     private static UpkeepFacts ReadUpkeep(ref ByteReader r) => new()
     {
         LastBackup = BackupStamp.Parse(r.Text()),
+        UnconfirmedBackup = BackupStamp.Parse(r.Text()),
         BackupAgeMax = Time(ref r),
         BackupProblem = r.Text(),
         AuthorityKeyFile = r.Text(),
@@ -73,6 +74,7 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
     private static void Write(ByteWriter writer, UpkeepFacts facts)
     {
         Write(writer, facts.LastBackup?.ToString() ?? "");
+        Write(writer, facts.UnconfirmedBackup?.ToString() ?? "");
         Write(writer, facts.BackupAgeMax);
         Write(writer, facts.BackupProblem);
         Write(writer, facts.AuthorityKeyFile);

@@ -8,15 +8,34 @@ public sealed class UpkeepTests
 
     [Theory]
     [InlineData(null, 0, "no_backup")]
-    [InlineData(48, 0, null)]
-    [InlineData(49, 0, "backup_old")]
+    [InlineData(192, 0, null)]
+    [InlineData(193, 0, "backup_old")]
     [InlineData(13, 12, "backup_old")]
-    [InlineData(100, 336, null)]
-    public void A_backup_is_old_by_the_schedule_or_after_two_days(int? hours, int hoursMax, string? check)
+    [InlineData(300, 336, null)]
+    public void A_backup_is_old_by_the_schedule_or_after_eight_days(int? hours, int hoursMax, string? check)
     {
         UpkeepFacts[] members = [UpkeepFacts.None, new() { BackupAgeMax = TimeSpan.FromHours(hoursMax) }];
         var backup = BackupAge.Of(Now - (hours * TimeSpan.FromHours(1)), Now, members);
         Assert.Equal(check, CheckRules.Findings(new(Now, []) { Backup = backup }).SingleOrDefault()?.Check);
+    }
+
+    [Theory]
+    [InlineData(8, 0, null)]
+    [InlineData(9, 0, "backup_old")]
+    [InlineData(0, 12, "backup_old")]
+    public void An_unconfirmed_backup_satisfies_the_check_unless_a_schedule_is_late(
+        int days, int hoursMax, string? check)
+    {
+        var upkeep = new UpkeepFacts
+        {
+            UnconfirmedBackup = new(1, Now.AddDays(-days)),
+            BackupAgeMax = TimeSpan.FromHours(hoursMax),
+        };
+        var cluster = new ClusterFacts(Now, [new("n1", new() { Upkeep = upkeep })])
+        {
+            Backup = BackupAge.Of(Now.AddDays(-30), Now, [upkeep]),
+        };
+        Assert.Equal(check, CheckRules.Findings(cluster).SingleOrDefault()?.Check);
     }
 
     [Fact]

@@ -24,6 +24,7 @@ public sealed class ReportPacketTests
             Upkeep = new()
             {
                 LastBackup = new(7, DateTimeOffset.UnixEpoch),
+                UnconfirmedBackup = new(8, DateTimeOffset.UnixEpoch),
                 BackupAgeMax = TimeSpan.FromHours(1),
                 BackupProblem = "d",
                 AuthorityKeyFile = "e",

@@ -15,8 +15,9 @@ const room = ({ outlook: { room: left } }) => left
 
 function lastBackup({ backup, findings }) {
   const failed = findings.find(each => each.check === 'backup_failed');
+  const isMissed = findings.some(each => ['no_backup', 'backup_old'].includes(each.check));
   const detail = backup.began ? minuteOf(backup.began) : 'no backup is known';
-  return [backup.age ? `${backup.age} ago` : 'None', failed ? `fails on ${failed.member}` : detail, backup.isOverdue || !!failed];
+  return [backup.age ? `${backup.age} ago` : 'None', failed ? `fails on ${failed.member}` : detail, isMissed || !!failed];
 }
 
 function certificate({ time, outlook: { certificate: next } }) {
