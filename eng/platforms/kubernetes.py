@@ -231,6 +231,23 @@ def check_upgrade(synod: str) -> None:
     print("passed: upgrade")
 
 
+def check_lone_member() -> None:
+    """An upgrade repairs the only member, although it is not ready."""
+    run("helm", "install", "synod", CHART, "--set=image=synod:1,members=1,withoutJob=true")
+    assert not read("roles,jobs")["items"]
+    run("helm", "uninstall", "synod")
+    run("kubectl", "delete", "pods,controllerrevisions", "--all")
+    run("helm", "install", "synod", CHART, "--set=image=synod:1,members=1")
+    wait_for("the pod exists", lambda: memory_limits() == ["1Gi"])
+    report(0, False)
+    run("helm", "upgrade", "synod", CHART, "--reuse-values", "--set=resources.limits.memory=2Gi")
+    with job():
+        wait_for("the pod is replaced", lambda: memory_limits() == ["2Gi"])
+    run("helm", "uninstall", "synod")
+    run("kubectl", "delete", "pods,controllerrevisions", "--all")
+    print("passed: lone member")
+
+
 def check_released_strategy() -> None:
     """A release of the chart 0.4.0 has the default strategy, which a hook must remove before the upgrade."""
     shutil.copytree(CHART, "released", ignore=shutil.ignore_patterns("rollout.*"))
@@ -290,6 +307,7 @@ def check(synod: str) -> None:
             check_restore(synod)
     check_released_strategy()
     with controllers():
+        check_lone_member()
         check_upgrade(synod)
 
 

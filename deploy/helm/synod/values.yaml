@@ -8,6 +8,10 @@ members: 3
 # An installation founds the cluster, until all members are ready. Set this if the cluster exists already.
 founded: false
 
+# Leaves out the job that replaces the pods and ends the founding, if you may not create its role.
+# Kubernetes then replaces the pods, so upgrade only while all are ready. Set founded after the first start.
+withoutJob: false
+
 # Whether the installation founds the cluster from a backup, which you then copy into each pod.
 restore: false
 

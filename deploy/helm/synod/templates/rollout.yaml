@@ -10,7 +10,7 @@
 {{- range $task, $right := $tasks }}
 {{- $name := printf "%s-%s" $.Release.Name $task }}
 {{- $annotations := eq $task "strategy" | ternary $hook dict }}
-{{- with $ }}
+{{- with and (not $.Values.withoutJob) $ }}
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -16,8 +16,12 @@ spec:
   replicas: {{ .Values.members }}
   # No member is ready alone, so they must start together.
   podManagementPolicy: Parallel
+  {{- if .Values.withoutJob }}
+  updateStrategy: {type: RollingUpdate}
+  {{- else }}
   # A rolling update would delete a ready pod although one with a lower number is not ready. See rollout.yaml.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- end }}
   selector:
     matchLabels: {{- include "synod.labels" . | nindent 6 }}
   template:
