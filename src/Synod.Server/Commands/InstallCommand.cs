@@ -42,7 +42,7 @@ internal static class InstallCommand
             var output = parsed.InvocationConfiguration.Output;
             foreach (var words in installation.Commands())
             {
-                output.WriteLine($"+ {string.Join(' ', words)}");
+                output.WriteLine($"+ {string.Join(' ', words.Select(ShellWord.Of))}");
                 if (runs)
                 {
                     Run(words);
@@ -75,35 +75,23 @@ internal static class InstallCommand
         }
         var hasPackage = File.Exists($"/lib/systemd/system/{Installation.UnitName}");
         var backups = settings.GetValueOrDefault(BackupSettings.Folder);
-        return new Installation(folder, settings)
+        var hasProgram = hasPackage || File.Exists(Installation.Executable);
+        var installation = new Installation(folder, settings)
         {
-            Program = hasPackage || File.Exists(Installation.Executable) ? null : ProgramFolder(folder),
+            Program = hasProgram ? null : ProgramFolder.Own.ForCopy(founding.Skip(1)),
             HasUser = OperatingSystem.IsLinux() && ExitCodeOf(["getent", "passwd", Installation.User]) == 0,
             HasPackage = hasPackage,
             MissingBackups = Directory.Exists(backups) ? null : backups,
             Present = hasMember ? present : null,
             Founding = founding,
+            HasData = HasMember(own),
+            IsRunning = Directory.Exists("/run/synod"), // The RuntimeDirectory of the unit.
         };
+        return installation with { HasFounded = File.Exists(installation.FoundedFile) };
     }
 
     private static bool HasMember(string directory) =>
         DamagedFiles.IdentityNames.Any(name => File.Exists(Path.Combine(directory, name)));
-
-    /// <summary>The copy is readable for all users, so it must not be a home directory, or have the keys.</summary>
-    private static string ProgramFolder(string memberFolder)
-    {
-        var folder = AppContext.BaseDirectory;
-        if (memberFolder.StartsWith(folder, StringComparison.Ordinal)
-            || !File.Exists(Path.Combine(folder, "deploy", Installation.UnitName)))
-        {
-            throw new UserErrorException(
-            [
-                $"{Installation.Executable} is missing. Install the package, or move the program's folder there. Or "
-                + "run this command from an unpacked archive, with the member's folder outside it",
-            ]);
-        }
-        return folder;
-    }
 
     private static void Run(string[] words)
     {

@@ -73,7 +73,7 @@ internal sealed class SetupCommand
             var output = parsed.InvocationConfiguration.Output;
             output.WriteLine($"{target} has the keys of the whole cluster. Keep it safe, and away from the members.");
             PrintSteps(output, folder, plan, earlier is null ? " --init" : " --restore FILE");
-            output.WriteLine($"Then run: synod status --profile {target}");
+            output.WriteLine($"Then run: synod status --profile {ShellWord.Of(target)}");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
@@ -106,8 +106,8 @@ internal sealed class SetupCommand
         output.WriteLine("Copy each member's folder to its machine, and install it there as root:");
         foreach (var member in plan.Members)
         {
-            var host = new Uri(member.PeerUrl.ToString()).Host;
-            output.WriteLine($"  scp -r {folder.FolderOfMember(member.Name)} {host}:");
+            var host = new Uri(member.PeerUrl.ToString()).Host + ":";
+            output.WriteLine($"  scp -r {ShellWord.Of(folder.FolderOfMember(member.Name))} {ShellWord.Of(host)}");
             output.WriteLine($"      synod setup install {member.Name}{founding}");
         }
     }

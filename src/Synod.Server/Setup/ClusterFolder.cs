@@ -2,7 +2,6 @@ using System.CommandLine;
 using Synod.KeyValue.Access;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
-using Synod.Server.Trust;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Setup;
@@ -13,7 +12,7 @@ namespace Synod.Server.Setup;
 /// </summary>
 internal sealed class ClusterFolder(string path)
 {
-    public const string NameRule = "a name has up to 64 letters, digits and - _ . @, and is not ca";
+    public const string NameRule = "a name has up to 64 letters, digits and inner - _ . @, and is not ca";
 
     private const int NameCharactersMax = 64;
     private const string Generated = "Written by synod setup. Change it with synod setup update.";
@@ -26,9 +25,12 @@ internal sealed class ClusterFolder(string path)
 
     private CertificateAuthority Authority => new(CertificatesDirectory);
 
+    private IssuedNames Issued => new(CertificatesDirectory);
+
     /// <summary>Whether a name suits a certificate, a folder and a command line.</summary>
     public static bool IsName(string name) =>
         name is [not ('.' or '-'), ..] and { Length: <= NameCharactersMax }
+        && !name.EndsWith('.') // Windows drops that dot from the name of a folder.
         && !name.Equals("ca", StringComparison.OrdinalIgnoreCase)
         && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '@');
 
@@ -78,6 +80,8 @@ internal sealed class ClusterFolder(string path)
 
     public string FolderOfUser(string name) => Path.Combine(UsersDirectory, name);
 
+    public Task<IDisposable> LockAsync() => FolderLock.TakeAsync(path);
+
     public ClusterPlan ReadPlan() => ClusterPlan.Of(UserFiles.ReadSettings(PlanFile));
 
     /// <summary>Creates the folder. With an earlier one, the certificates of its applications stay valid.</summary>
@@ -85,6 +89,7 @@ internal sealed class ClusterFolder(string path)
     {
         plan.Validate();
         earlier?.Check(plan);
+        ProgramFolder.Own.RequireOutside(path);
         if (Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any())
         {
             throw new IOException($"{path} is not empty; name a new folder, or run synod setup update");
@@ -113,10 +118,18 @@ internal sealed class ClusterFolder(string path)
     }
 
     /// <summary>Finds what would stop <see cref="AddUser"/>, before a command changes the cluster.</summary>
-    public void CheckUser(string name)
+    public void CheckUser(string name, bool isNew)
     {
         ReadPlan().Validate();
         CheckIssue(name, []);
+        // A certificate without a folder was issued in advance, with synod certs user.
+        var hadOwner = !Issued.HasFile(name) || Directory.Exists(FolderOfUser(name));
+        if (isNew && hadOwner && Issued.HasUnrevoked(name))
+        {
+            throw new UserErrorException(
+                $"the certificate of an earlier {name} would fit this user; first run: synod certs revoke {name}",
+                SynodCommandLine.ExitCodeFailure);
+        }
     }
 
     /// <summary>Stores the plan, and writes all that follows from it.</summary>
@@ -148,28 +161,35 @@ internal sealed class ClusterFolder(string path)
         Users().ForEach(user => WriteUser(user, plan));
     }
 
-    /// <summary>Writes the folder of a user. It keeps a certificate that exists.</summary>
-    public void AddUser(string name)
+    /// <summary>Writes the folder of a user. It keeps a certificate that is not revoked.</summary>
+    /// <returns>Whether the certificate is new.</returns>
+    public bool AddUser(string name)
     {
-        if (!File.Exists(Authority.CertificateFileOf(name)))
+        var isNew = !Issued.HasFile(name) || !Issued.HasUnrevoked(name);
+        if (isNew)
         {
             Issue(name, []);
         }
         WriteUser(name, ReadPlan());
+        return isNew;
     }
 
     /// <summary>Deletes the files of a member or user that has left, so that its name gets a new key.</summary>
-    /// <returns>Whether it had a folder.</returns>
+    /// <returns>Whether it had a certificate.</returns>
     public bool Forget(string name, bool isMember) => UserFiles.Use(() =>
     {
         var folder = isMember ? FolderOfMember(name) : FolderOfUser(name);
-        if (!IsName(name) || name == AccessState.Root || !Directory.Exists(folder))
+        if (!IsName(name) || name == AccessState.Root || !Issued.HasFile(name) || Issued.OtherCaseOf(name) is not null
+            || (Issued.HostsOf(name).Length > 0) != isMember)
         {
             return false;
         }
-        Directory.Delete(folder, recursive: true);
         File.Delete(Authority.KeyFileOf(name));
         File.Delete(Authority.CertificateFileOf(name));
+        if (Directory.Exists(folder))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
         return true;
     });
 
@@ -198,21 +218,11 @@ internal sealed class ClusterFolder(string path)
     private string[] FilesOf(string name) =>
         [Authority.AuthorityFile, Authority.CertificateFileOf(name), Authority.KeyFileOf(name)];
 
-    private bool HasCertificate(PlannedMember member) => HostsOf(member.Name).Contains(member.Host);
+    private bool HasCertificate(PlannedMember member) => Issued.HostsOf(member.Name).Contains(member.Host);
 
     /// <summary>The certificate keeps further hosts that the operator has given it, such as a load balancer.</summary>
     private void Renew(PlannedMember member) => Issue(
-        member.Name, HasCertificate(member) ? HostsOf(member.Name) : CertsCommand.HostsIn($"={member.Host}"));
-
-    private string[] HostsOf(string name) => UserFiles.Use<string[]>(() =>
-    {
-        if (!File.Exists(Authority.CertificateFileOf(name)))
-        {
-            return [];
-        }
-        using var certificate = CertificateFiles.Read(Authority.CertificateFileOf(name));
-        return [.. CertificateFiles.HostsOf(certificate)];
-    });
+        member.Name, HasCertificate(member) ? Issued.HostsOf(member.Name) : CertsCommand.HostsIn($"={member.Host}"));
 
     private void CheckIssue(string name, string[] hosts)
     {
@@ -223,6 +233,10 @@ internal sealed class ClusterFolder(string path)
         if (!File.Exists(Authority.KeyFileOf("ca")))
         {
             throw new UserErrorException([$"{name} needs a certificate, but {Authority.KeyFileOf("ca")} is missing"]);
+        }
+        if (Issued.OtherCaseOf(name) is { } other)
+        {
+            throw new UserErrorException([$"{name} differs from {other} only in case; choose another name"]);
         }
         UserFiles.Use(() => EarlierCertificate.Check(Authority, name, hosts));
     }

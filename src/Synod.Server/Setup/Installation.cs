@@ -38,6 +38,17 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     /// <summary>The arguments of <c>synod init</c> or <c>synod restore</c>; empty for a member that joins.</summary>
     public IReadOnlyList<string> Founding { get; init; } = [];
 
+    /// <summary>Whether the data directory of the folder's settings has a member.</summary>
+    public bool HasData { get; init; }
+
+    public bool IsRunning { get; init; }
+
+    /// <summary>Whether <see cref="FoundedFile"/> exists.</summary>
+    public bool HasFounded { get; init; }
+
+    /// <summary>Outlasts the data's disk, as does the command that founds in the history of a shell.</summary>
+    public string FoundedFile => $"/etc/synod/founded-{Settings.GetValueOrDefault(ServeSettings.InitialClusterToken)}";
+
     public static string ReadUnit()
     {
         using var reader = new StreamReader(typeof(Installation).Assembly.GetManifestResourceStream(UnitName)!);
@@ -56,12 +67,15 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     public List<string[]> Commands()
     {
         RequireSameMember();
+        RequireFirstFounding();
         List<string[]> commands = [];
         if (Program is not null)
         {
-            commands.Add(["cp", "-RT", Program, "/opt/synod"]);
-            commands.Add(["chmod", "-R", "a+rX,go-w", "/opt/synod"]);
+            // A repeated installation would take an interrupted copy for the program.
+            commands.Add(["cp", "-RT", Program, "/opt/synod.new"]);
+            commands.Add(["chmod", "-R", "a+rX,go-w", "/opt/synod.new"]);
             commands.Add(["ln", "-sf", Executable, "/usr/local/bin/synod"]);
+            commands.Add(["mv", "-T", "/opt/synod.new", "/opt/synod"]);
         }
         if (!HasUser)
         {
@@ -90,6 +104,11 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
         {
             // The service's user may be unable to read the backup.
             commands.Add([HasPackage ? "/usr/bin/synod" : Executable, .. Founding, "--config-file", SettingsFile]);
+            commands.Add(["touch", FoundedFile]);
+        }
+        if (!IsRunning)
+        {
+            // Also after an interrupted founding, and for a disk from another machine.
             commands.Add(["chown", "-R", $"{User}:{User}", data + "/"]);
         }
         commands.Add(["systemctl", "daemon-reload"]);
@@ -114,11 +133,30 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
                 + "longer needed, stop it, and move its data away",
                 SynodCommandLine.ExitCodeFailure);
         }
-        if (Founding.Count > 0)
+        if (!HasData)
         {
             throw new UserErrorException(
-                $"{owner} already. Nothing was changed. To keep its data, leave out --{Founding[0]}",
+                $"{owner}, but {Folder} would start it without its data. Nothing was changed. Stop it, and move the "
+                + $"data to {Settings[ServeSettings.DataDirectory]} first",
                 SynodCommandLine.ExitCodeFailure);
+        }
+    }
+
+    private void RequireFirstFounding()
+    {
+        var refusal = this switch
+        {
+            { Founding: [] } => null,
+            { HasData: true } => $"{Settings[ServeSettings.DataDirectory]} has a member already. To keep its data, "
+                + $"leave out --{Founding[0]}",
+            { HasFounded: true } => "this machine has founded that cluster before. After the loss of a disk, leave "
+                + $"out --{Founding[0]}. Only to replace the whole cluster, delete {FoundedFile}",
+            { IsRunning: true } => "the service runs. If its cluster has never begun, first run: systemctl stop synod",
+            _ => null,
+        };
+        if (refusal is not null)
+        {
+            throw new UserErrorException($"nothing was changed, because {refusal}", SynodCommandLine.ExitCodeFailure);
         }
     }
 }

@@ -24,8 +24,11 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
     /// <summary>Without a password, a new user gets a random one.</summary>
     public async Task AddAsync(string name, UserRights rights, string? password)
     {
-        folder?.CheckUser(name);
+        using var turn = await LockAsync().ConfigureAwait(false);
+        // In this order, a role without its user cannot be that of a concurrent command.
         var known = await _access.RolesAsync().ConfigureAwait(false);
+        var exists = (await _access.UsersAsync().ConfigureAwait(false)).Contains(name);
+        folder?.CheckUser(name, isNew: !exists);
         if (rights.Roles.Except([.. known, AccessState.Root, BackupRole]).FirstOrDefault() is { } unknown)
         {
             throw new UserErrorException(
@@ -42,16 +45,22 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
         {
             await calls.AdministerS3Async("buckets/create", ("name", bucket)).ConfigureAwait(false);
         }
-        var chosen = password ?? Passwords.Create();
-        var isNew = await _access.AddUserAsync(name, chosen).ConfigureAwait(false);
-        var facts = new JsonObject { ["user"] = name, ["changed"] = isNew };
+        if (!exists && known.Contains(OwnRoleOf(name)))
+        {
+            // Another tool has deleted an earlier user with this name, and left its permissions.
+            await _access.RemoveRoleAsync(OwnRoleOf(name)).ConfigureAwait(false);
+        }
+        var facts = new JsonObject { ["user"] = name, ["changed"] = true };
+        var isNew = false;
+        if (!exists)
+        {
+            isNew = await SendPasswordAsync(facts, password, chosen => _access.AddUserAsync(name, chosen))
+                .ConfigureAwait(false);
+        }
         if (!isNew)
         {
+            facts.Remove("password");
             report.Note($"{name} exists, and keeps its password; synod user password sets a new one");
-        }
-        else if (password is null)
-        {
-            facts["password"] = chosen;
         }
         try
         {
@@ -63,7 +72,8 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
             }
             if (folder is not null)
             {
-                folder.AddUser(name);
+                var isIssued = folder.AddUser(name);
+                facts["changed"] = isIssued || (bool)facts["changed"]!;
                 facts["profile"] = folder.FolderOfUser(name);
             }
             await DescribeAsync(name, facts).ConfigureAwait(false);
@@ -85,33 +95,22 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
 
     public async Task SetPasswordAsync(string name, string? password)
     {
-        var chosen = password ?? Passwords.Create();
         var facts = new JsonObject { ["user"] = name };
-        if (password is null)
-        {
-            facts["password"] = chosen;
-        }
-        try
-        {
-            await _access.SetPasswordAsync(name, chosen).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is OperationCanceledException or EtcdException { Outcome: RequestOutcome.Unknown })
-        {
-            report.Print(facts); // Otherwise root could be left with a password that it has never seen.
-            throw;
-        }
+        await SendPasswordAsync(facts, password, chosen => _access.SetPasswordAsync(name, chosen))
+            .ConfigureAwait(false);
         report.Print(facts);
         report.Note($"the logins and S3 access keys of {name} have ended; its certificates stay valid");
     }
 
     public async Task RemoveAsync(string name)
     {
+        using var turn = await LockAsync().ConfigureAwait(false);
         // The role goes first. Otherwise a later user with this name could inherit it after an interruption.
         var isChanged = await _access.RemoveRoleAsync(OwnRoleOf(name)).ConfigureAwait(false);
         isChanged |= await _access.RemoveUserAsync(name).ConfigureAwait(false);
         report.Print(new JsonObject { ["user"] = name, ["changed"] = isChanged });
-        var hadFolder = folder?.Forget(name, isMember: false);
-        if (hadFolder == true)
+        var hadCertificate = folder?.Forget(name, isMember: false);
+        if (hadCertificate == true)
         {
             report.Note($"its certificate would fit a later user with this name, so run: synod certs revoke {name}");
         }
@@ -129,6 +128,34 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
 
     /// <summary>The prefix keeps a user named like a role from getting that role.</summary>
     private static string OwnRoleOf(string user) => $"user:{user}";
+
+    private async Task<IDisposable?> LockAsync()
+    {
+        if (folder is null)
+        {
+            return null;
+        }
+        return await folder.LockAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Sends the given password, or a random one that it adds to the facts.</summary>
+    private async Task<bool> SendPasswordAsync(JsonObject facts, string? password, Func<string, Task<bool>> send)
+    {
+        var chosen = password ?? Passwords.Create();
+        if (password is null)
+        {
+            facts["password"] = chosen;
+        }
+        try
+        {
+            return await send(chosen).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or EtcdException { Outcome: RequestOutcome.Unknown })
+        {
+            report.Print(facts); // Otherwise the user could be left with a password that was never shown.
+            throw;
+        }
+    }
 
     private async Task<bool> GrantAsync(string name, UserRights rights)
     {
@@ -157,6 +184,7 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
         var keys = await calls.AdministerS3Async("access-keys/list", ("user", name)).ConfigureAwait(false);
         if (keys.Split('\n').Any(static line => line.Split('\t') is [_, _, "valid", ..]))
         {
+            report.Note($"{name} keeps its access key; synod access-key create --for {name} prints a further one");
             return;
         }
         var created = await calls.AdministerS3Async("access-keys/create", ("user", name)).ConfigureAwait(false);

@@ -7,7 +7,7 @@ namespace Synod.Server.Tests.Setup;
 [Trait("Category", "Slow")]
 public sealed class FolderTests : CommandTest
 {
-    private const string New = "setup new ~/prod n1=127.0.0.1 n2=::1 n3=n3.invalid --serve redis,s3,zodb,zookeeper";
+    private const string New = "setup new ~/prod n1=127.0.0.1 n2=0::1 n3=N3.invalid --serve redis,s3,zodb,zookeeper";
 
     [Fact]
     public async Task A_folder_has_only_its_own_key_and_only_joins()
@@ -26,6 +26,7 @@ public sealed class FolderTests : CommandTest
     [Theory]
     [InlineData("n1", "NAME=HOST")]
     [InlineData("root=127.0.0.1", "is not ca or root")]
+    [InlineData("n1.=127.0.0.1", "a name has")]
     [InlineData("../n1=127.0.0.1", "a name has")]
     [InlineData("n1=http://127.0.0.1:2380", "https:")]
     [InlineData("n1=0.0.0.0", "the host of the member")]
@@ -65,10 +66,50 @@ public sealed class FolderTests : CommandTest
         Assert.Equal(Read("prod/certs/ca.crt"), Read("next/members/n1/certs/ca.crt"));
         Assert.Equal("rediss://127.0.0.9:6379", SettingsOf("next", "n1")["listen-redis-urls"]);
         var again = new Installation("n1", SettingsOf("prod", "n1")) { Present = SettingsOf("prod", "n1") };
+        again = again with { HasData = true };
         Assert.NotEmpty(again.Commands());
         Assert.Throws<UserErrorException>((again with { Settings = SettingsOf("next", "n1") }).Commands);
         Assert.Throws<UserErrorException>((again with { Founding = ["init"] }).Commands);
     }
+
+    [Theory]
+    [InlineData("init")]
+    [InlineData("restore")]
+    public void A_machine_founds_its_cluster_once(string act)
+    {
+        var first = new Installation("n1", WithData("/data")) { Founding = [act] };
+
+        Assert.Contains(first.Commands(), words => words.Contains(first.FoundedFile));
+        Assert.Throws<UserErrorException>((first with { HasFounded = true }).Commands);
+        Assert.Throws<UserErrorException>((first with { HasData = true }).Commands);
+        Assert.Throws<UserErrorException>((first with { IsRunning = true }).Commands);
+        Assert.Contains((first with { HasFounded = true, Founding = [] }).Commands(), words => words[0] == "chown");
+    }
+
+    [Fact]
+    public void A_new_data_directory_needs_the_data()
+    {
+        var moved = new Installation("n1", WithData("/new")) { Present = WithData("/old") };
+
+        Assert.Throws<UserErrorException>(moved.Commands);
+        Assert.NotEmpty((moved with { HasData = true }).Commands());
+    }
+
+    [Fact]
+    public void No_secret_is_copied_with_the_program()
+    {
+        var program = new ProgramFolder(PathOf("synod"));
+        UserFiles.Write(PathOf("synod/deploy/synod.service"), "");
+
+        Assert.Equal(PathOf("synod"), program.ForCopy([PathOf("synod.backup")]));
+        Assert.Throws<UserErrorException>(() => program.ForCopy([PathOf("synod/monday.backup")]));
+        UserFiles.Write(PathOf("synod/prod/certs/ca.key"), "");
+        Assert.Throws<UserErrorException>(() => program.ForCopy([]));
+    }
+
+    [Fact]
+    public async Task A_printed_command_keeps_its_words_as_text() => Assert.Matches(
+        """scp -r (['"]).*a&b.*n1\1 \1\[::1]:\1""", await SucceedAsync("setup new ~/a&b n1=::1"));
 
     [Fact]
     public async Task The_folders_follow_a_replacement()
@@ -86,6 +127,7 @@ public sealed class FolderTests : CommandTest
         folders.Removed(both, "n1");
         Assert.Equal("https://127.0.0.5:3379", UserFiles.ReadSettings(PathOf("prod/profile.yaml"))["endpoints"]);
         Assert.False(Directory.Exists(PathOf("prod/members/n1")));
+        Assert.Throws<UserErrorException>(() => new ClusterFolder(PathOf("prod")).CheckUser("n1", isNew: true));
     }
 
     [Theory]
@@ -108,6 +150,8 @@ public sealed class FolderTests : CommandTest
             Assert.Single(lines, line => line.StartsWith($"  {command.Name} ", StringComparison.Ordinal)).Length,
             20, 80));
     }
+
+    private static Dictionary<string, string> WithData(string path) => new() { ["name"] = "n1", ["data-dir"] = path };
 
     private string Read(string file) => File.ReadAllText(PathOf(file));
 

@@ -56,6 +56,28 @@ public sealed class UserCommandTests : CommandTest
     }
 
     [Fact]
+    public async Task A_new_user_inherits_nothing_from_another_one()
+    {
+        const string Add = "user add shop --prefix shop/ --bucket photos" + Root;
+        var port = TestPorts.Take(4);
+        await using var host = await FoundAsync(port);
+        await FailAsync("user add Root" + Root, "only in case");
+        await SucceedAsync("role add user:shop --all-data" + Root);
+
+        foreach (var flags in new[] { Root, $"{Root} --endpoints https://127.0.0.1:{port}" })
+        {
+            var outputs = await Task.WhenAll(SucceedAsync(Add), SucceedAsync(Add));
+            Assert.Single(outputs, text => text.Contains("aws_secret", StringComparison.Ordinal));
+            await FailAsync("put other 1" + Shop, "permission denied");
+            await SucceedAsync("user remove shop" + flags);
+            await FailAsync(Add, "synod certs revoke shop");
+            await SucceedAsync("certs revoke shop" + Root);
+        }
+        await SucceedAsync(Add);
+        await SucceedAsync("put shop/a 1" + Shop);
+    }
+
+    [Fact]
     public async Task An_embedded_node_refuses_its_first_anonymous_request()
     {
         var options = Embedded(out var at);
