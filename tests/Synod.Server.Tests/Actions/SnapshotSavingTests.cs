@@ -16,6 +16,8 @@ public sealed class SnapshotSavingTests : ClientCommandTest
             await TestServer.ReadMessageAsync(context);
             var piece = new SnapshotResponse { Blob = ByteString.CopyFromUtf8("new"), RemainingBytes = 0 };
             await TestServer.SendAsync(context, piece);
+            // etcd sends its hash after the piece that leaves no bytes.
+            await TestServer.SendAsync(context, new SnapshotResponse { Blob = ByteString.CopyFromUtf8(" hash") });
             TestServer.End(context);
             return true;
         });
@@ -29,7 +31,7 @@ public sealed class SnapshotSavingTests : ClientCommandTest
         Assert.Contains("--force", Error, StringComparison.Ordinal);
         Assert.Empty(synced);
         Assert.Equal(0, await SaveAsync(force: true));
-        Assert.Equal("new", await File.ReadAllTextAsync(file));
+        Assert.Equal("new hash", await File.ReadAllTextAsync(file));
         Assert.Equal([directory], synced);
         Assert.Equal([file], Directory.EnumerateFiles(directory));
         if (!OperatingSystem.IsWindows())

@@ -81,9 +81,16 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         var headers = await HeadersAsync(requiresLeader: false, timeout, cancellation).ConfigureAwait(false);
         using var call = new Maintenance.MaintenanceClient(_channel)
             .Snapshot(new SnapshotRequest(), headers, cancellationToken: cancellation);
-        while (true)
+        do
         {
             yield return await NextAsync(call.ResponseStream, cancellation).ConfigureAwait(false);
+        }
+        while (call.ResponseStream.Current.RemainingBytes > 0);
+        // etcd does not count the hash, which follows the last piece.
+        while (await TranslateAsync(() => call.ResponseStream.MoveNext(cancellation), cancellation)
+            .ConfigureAwait(false))
+        {
+            yield return call.ResponseStream.Current;
         }
     }
 

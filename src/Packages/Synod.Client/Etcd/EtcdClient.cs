@@ -151,10 +151,6 @@ internal sealed class EtcdClient : IDisposable
         await foreach (var piece in _channels[0].SnapshotAsync(cancellation).ConfigureAwait(false))
         {
             yield return piece;
-            if (piece.RemainingBytes == 0)
-            {
-                yield break;
-            }
         }
     }
 
