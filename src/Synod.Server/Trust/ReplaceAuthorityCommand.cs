@@ -23,24 +23,29 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
         {
             Description = "Go on although clients with old certificates are connected. They will be shut out.",
         };
+        var ready = new Option<bool>("--clients-ready")
+        {
+            Description = "End step 2: all clients have their new files. Any other will be shut out.",
+        };
         var command = new Command(
             "replace-authority",
             "Replace the authority and all certificates of a running cluster.\n\n" +
             "Each run asks the members, and says which files to copy next. The exit code is 4 until all is done.")
         {
-            directory, begin, ignoreClients,
+            directory, begin, ignoreClients, ready,
         };
         ClientCommands.Bind(command, async (parsed, actions, cancellation) =>
         {
             var members = await actions.Trust.AskAsync(cancellation).ConfigureAwait(false);
             var run = new ReplaceAuthorityCommand(
                 CertsCommand.DirectoryOf(parsed, directory), members, parsed.InvocationConfiguration.Output);
-            return UserFiles.Use(() => run.Run(parsed.GetValue(begin), parsed.GetValue(ignoreClients)));
+            return UserFiles.Use(
+                () => run.Run(parsed.GetValue(begin), parsed.GetValue(ignoreClients), parsed.GetValue(ready)));
         });
         return command;
     }
 
-    private int Run(bool begins, bool ignoresClients)
+    private int Run(bool begins, bool ignoresClients, bool areClientsReady)
     {
         var old = CertificateId.OfName(_files.Old.Subject);
         if (!_files.HasBegun)
@@ -53,11 +58,18 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
             RequireReports(old);
             _files.Begin(TimeSpan.FromDays(CertsCommand.AuthorityDays));
         }
-        var rules = new ReplacementRules(old, CertificateId.OfName(_files.New.Subject));
+        var rules = new ReplacementRules(old, CertificateId.OfName(_files.New.Subject))
+        {
+            AwaitsClients = !(areClientsReady || ignoresClients || _files.AreClientsReady),
+        };
         RequireReports(rules.Old, rules.New);
         var unissued = _files.Unissued(members.SelectMany(static member => member.Report!.RevokedIds()).ToHashSet());
         var users = unissued.FindAll(static each => each.Hosts.Count == 0);
         var (step, names) = rules.Next(members, users.Select(static user => user.Name), ignoresClients);
+        if (step > ReplacementStep.RenewUsers)
+        {
+            _files.ConfirmClients();
+        }
         _files.Trust(step < ReplacementStep.DropOld ? [_files.New, _files.Old] : [_files.New]);
         if (step > ReplacementStep.TrustBoth)
         {
@@ -99,10 +111,11 @@ internal sealed class ReplaceAuthorityCommand(string directory, MemberTrust[] me
         {
             output.WriteLine($"  {name}: {FilesFor(step, name, folder)}");
         }
-        if (step is ReplacementStep.RenewUsers or ReplacementStep.RenewMembers)
+        if (step is ReplacementStep.RenewUsers)
         {
             output.WriteLine(
-                "The members see only connected clients with certificates. Before step 3, all others need ca.crt too.");
+                "The members see only connected clients with certificates, but every client needs the new ca.crt.");
+            output.WriteLine("Step 3 shuts out those without it. When all have their new files, add --clients-ready.");
         }
         foreach (var member in members.Where(static member => member.Report!.Problem.Length > 0))
         {

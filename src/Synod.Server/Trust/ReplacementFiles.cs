@@ -16,6 +16,9 @@ internal sealed class ReplacementFiles(string directory)
 
     public bool HasBegun => File.Exists(OldFile);
 
+    /// <summary>Whether the operator has said that all clients have their new files.</summary>
+    public bool AreClientsReady => File.Exists(ReadyFile);
+
     public X509Certificate2 Old => field ??= HasBegun ? CertificateFiles.Read(OldFile) : Authority.Load();
 
     public X509Certificate2 New => field ??= Next.Load();
@@ -26,6 +29,8 @@ internal sealed class ReplacementFiles(string directory)
     private string Folder => Path.Combine(directory, "replacement");
 
     private string OldFile => Path.Combine(Folder, "old.crt");
+
+    private string ReadyFile => Path.Combine(Folder, "clients-ready");
 
     private CertificateAuthority Next => new(Folder);
 
@@ -86,6 +91,8 @@ internal sealed class ReplacementFiles(string directory)
     public bool HasNewCertificate(string name) => File.Exists(Authority.CertificateFileOf(name))
         && CertificateFiles.Read(Authority.CertificateFileOf(name)).Issuer == New.Subject;
 
+    public void ConfirmClients() => UserFiles.Write(ReadyFile, "");
+
     public void Finish()
     {
         File.Delete(OldFile);
@@ -107,7 +114,7 @@ internal sealed class ReplacementFiles(string directory)
     {
         if (Directory.Exists(Folder))
         {
-            string[] files = [Next.KeyFileOf("ca"), Next.AuthorityFile, Next.RevocationFile];
+            string[] files = [Next.KeyFileOf("ca"), Next.AuthorityFile, Next.RevocationFile, ReadyFile];
             Array.ForEach([.. files, .. Directory.GetFiles(Folder, "*.new")], File.Delete);
             Directory.Delete(Folder);
         }

@@ -17,6 +17,9 @@ internal enum ReplacementStep
 /// <param name="New">The new one.</param>
 internal sealed record ReplacementRules(ulong Old, ulong New)
 {
+    /// <summary>Only the operator knows this, because the members see no client between its connections.</summary>
+    public bool AwaitsClients { get; init; }
+
     /// <summary>Why the reports allow no step; null if they do. A silent member could be left without links.</summary>
     public static string? Obstacle(IReadOnlyList<MemberTrust> members, params ulong[] authorities) => members
         .Select(member => member switch
@@ -44,7 +47,12 @@ internal sealed record ReplacementRules(ulong Old, ulong New)
             (ReplacementStep.RenewMembers, With(port => port.Issuers.Contains(Old))),
             (ReplacementStep.DropOld, With(port => port.Authorities.Contains(Old))),
         ];
-        return steps.FirstOrDefault(static step => step.Names.Length > 0, (ReplacementStep.Done, []));
+        var (next, names) = steps.FirstOrDefault(static step => step.Names.Length > 0, (ReplacementStep.Done, []));
+        if (AwaitsClients && next is ReplacementStep.RenewMembers or ReplacementStep.DropOld)
+        {
+            return (ReplacementStep.RenewUsers, []);
+        }
+        return (next, names);
 
         string[] With(Func<PortTrust, bool> isBehind) =>
             [.. members.Where(member => member.Report!.Ports.Any(isBehind)).Select(static member => member.Name)];

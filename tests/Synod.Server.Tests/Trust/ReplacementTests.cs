@@ -27,7 +27,10 @@ public sealed class ReplacementTests
         Assert.False(await cluster.ServesAsync(1, "carol", "old"));
         Assert.Matches("^0 .* 3 certificates", await cluster.CertsAsync("revoke")); // The file still has alice.
 
+        await ExpectAsync(@"^4 Step 2.*\s+bob: ", " --clients-ready"); // Too early, so it does not count.
         bob.Close();
+        await ExpectAsync(@"^4 Step 2.*\s+The members");
+        await ExpectAsync("^4 Step 3", " --clients-ready");
         await ExpectAsync("^4 Step 3");
         cluster.Copy("n0", "n0.crt", "n0.key");
         cluster.Copy("n1", "n1.crt");
