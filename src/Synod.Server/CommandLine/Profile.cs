@@ -75,6 +75,11 @@ internal sealed class Profile
         return own;
     }
 
+    /// <summary>Whether the command takes a profile, but has none.</summary>
+    public static bool IsLeftOut(CommandResult result) =>
+        result.Command.Options.Any(static option => option.Name == Flag) && FlagOf(result) is null
+        && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Variable));
+
     /// <summary>Whether a variable counts before the profile.</summary>
     public static bool IsOverridden(SymbolResult result, string variable) =>
         FlagOf(result) is null && Environment.GetEnvironmentVariable(variable) is { Length: > 0 };

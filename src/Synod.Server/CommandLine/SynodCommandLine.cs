@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Synod.Hosting.Backup;
 using Synod.Server.Commands;
 using Synod.Server.Serving.Apis;
+using Synod.Server.Setup;
 
 namespace Synod.Server.CommandLine;
 
@@ -62,6 +63,16 @@ internal static class SynodCommandLine
             await error.WriteLineAsync($"See: {PathOf(parsed)} --help").ConfigureAwait(false);
             return ExitCodeUsage;
         }
+        var code = await InvokeAsync(parsed, output, error).ConfigureAwait(false);
+        if (code == ExitCodeFailure && FolderHints.ForgottenProfile(parsed, ".") is { } hint)
+        {
+            await error.WriteLineAsync($"synod: {hint}").ConfigureAwait(false);
+        }
+        return code;
+    }
+
+    private static async Task<int> InvokeAsync(ParseResult parsed, TextWriter output, TextWriter error)
+    {
         try
         {
             return await parsed.InvokeAsync(new InvocationConfiguration

@@ -3,6 +3,7 @@ using System.Globalization;
 using Synod.Client.Etcd;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
+using Synod.Server.Setup;
 
 namespace Synod.Server.Commands;
 
@@ -158,10 +159,15 @@ internal static class ClientCommands
             "  synod check --endpoints 10.0.0.1:2379\n  synod check --json --ignore no_tls,no_users") { json, ignore };
         Bind(
             command,
-            (parsed, actions, cancellation) => actions.CheckAsync(
-                parsed.GetValue(json),
-                string.Join(',', parsed.GetValue(ignore) ?? []).Split(',', StringSplitOptions.TrimEntries),
-                cancellation),
+            async (parsed, actions, cancellation) =>
+            {
+                if (FolderHints.OpenReplacement(parsed) is { } hint)
+                {
+                    await parsed.InvocationConfiguration.Error.WriteLineAsync($"synod: {hint}").ConfigureAwait(false);
+                }
+                var ignored = string.Join(',', parsed.GetValue(ignore) ?? []).Split(',', StringSplitOptions.TrimEntries);
+                return await actions.CheckAsync(parsed.GetValue(json), ignored, cancellation).ConfigureAwait(false);
+            },
             "Client addresses, comma-separated. The first node that answers reports for all members.");
         return command;
     }

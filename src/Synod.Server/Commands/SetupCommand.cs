@@ -11,8 +11,8 @@ internal sealed class SetupCommand
     private const string Examples = """
         Examples:
           synod setup new prod n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --serve redis,s3
-          scp -r prod/members/n1 10.0.0.1:         for each member
-          sudo synod setup install n1 --init       on its machine; --init only for a new cluster
+          scp -r synod prod/members/n1 10.0.0.1:     for each member
+          sudo synod/synod setup install n1 --init   on its machine; --init only for a new cluster
           synod status --profile prod
 
         With that profile, synod member and synod user write the folders of further members and of applications.
@@ -72,8 +72,19 @@ internal sealed class SetupCommand
             folder.Create(plan, earlier);
             var output = parsed.InvocationConfiguration.Output;
             output.WriteLine($"{target} has the keys of the whole cluster. Keep it safe, and away from the members.");
+            if (earlier is not null)
+            {
+                output.WriteLine("First run this on each old member: systemctl disable --now synod");
+                output.WriteLine("Wait until their leases and sessions have run out: a restored member starts at once.");
+            }
             PrintSteps(output, folder, plan, earlier is null ? " --init" : " --restore FILE");
             output.WriteLine($"Then run: synod status --profile {ShellWord.Of(target)}");
+            var oldNames = earlier?.ReadPlan().Members.Select(static member => member.Name) ?? [];
+            foreach (var names in oldNames.GroupBy(name => plan.Members.Any(member => member.Name == name)))
+            {
+                output.WriteLine($"Revoke the old keys: synod certs revoke {string.Join(' ', names)}"
+                    + $"{(names.Key ? " --earlier" : "")} --profile {ShellWord.Of(target)}");
+            }
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
@@ -104,11 +115,17 @@ internal sealed class SetupCommand
     private static void PrintSteps(TextWriter output, ClusterFolder folder, ClusterPlan plan, string founding)
     {
         output.WriteLine("Copy each member's folder to its machine, and install it there as root:");
+        var isFirst = founding.Length > 0;
+        if (isFirst)
+        {
+            output.WriteLine("(synod is the program's folder. With the Debian package, leave that folder out.)");
+        }
         foreach (var member in plan.Members)
         {
             var host = new Uri(member.PeerUrl.ToString()).Host + ":";
-            output.WriteLine($"  scp -r {ShellWord.Of(folder.FolderOfMember(member.Name))} {ShellWord.Of(host)}");
-            output.WriteLine($"      synod setup install {member.Name}{founding}");
+            var copied = (isFirst ? "synod " : "") + ShellWord.Of(folder.FolderOfMember(member.Name));
+            output.WriteLine($"  scp -r {copied} {ShellWord.Of(host)}");
+            output.WriteLine($"      {(isFirst ? "synod/" : "")}synod setup install {member.Name}{founding}");
         }
     }
 }

@@ -19,6 +19,8 @@ internal sealed class ClusterFolder(string path)
 
     public string CertificatesDirectory => Path.Combine(path, "certs");
 
+    public bool Exists => File.Exists(PlanFile) && Directory.Exists(FolderOfMember(""));
+
     private string PlanFile => Path.Combine(path, "cluster.yaml");
 
     private string UsersDirectory => Path.Combine(path, "users");
@@ -51,15 +53,17 @@ internal sealed class ClusterFolder(string path)
     /// <returns>Null if the directory is not the authority of such a folder.</returns>
     public static ClusterFolder? Refresh(string certificates)
     {
+        var folder = Around(certificates);
+        folder?.Write(folder.ReadPlan());
+        return folder;
+    }
+
+    /// <summary>The folder that has its authority in this directory, or null.</summary>
+    public static ClusterFolder? Around(string certificates)
+    {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(certificates));
         var folder = new ClusterFolder(Path.GetDirectoryName(full) ?? full);
-        if (folder.CertificatesDirectory != full || !File.Exists(folder.PlanFile)
-            || !Directory.Exists(folder.FolderOfMember("")))
-        {
-            return null;
-        }
-        folder.Write(folder.ReadPlan());
-        return folder;
+        return folder.CertificatesDirectory == full && folder.Exists ? folder : null;
     }
 
     /// <summary>How the files of a member or user reach it; null if it has no folder.</summary>
@@ -151,6 +155,7 @@ internal sealed class ClusterFolder(string path)
             UserFiles.Write(Path.Combine(folder, Installation.UnitName), Installation.ReadUnit());
             UserFiles.Write(Path.Combine(folder, Installation.PathsName), Installation.PathsOf(settings));
             UserFiles.CopyInto(Path.Combine(folder, "certs"), [.. FilesOf(member.Name), Authority.RevocationFile]);
+            FolderStamp.Advance(folder, DateTimeOffset.UtcNow);
         }
         if (renews || !File.Exists(Authority.CertificateFileOf(AccessState.Root)))
         {

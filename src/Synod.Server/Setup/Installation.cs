@@ -16,13 +16,26 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     public const string DataDirectory = "/var/lib/synod";
     public const string BackupDirectory = "/var/backups/synod";
     public const string Executable = "/opt/synod/synod";
+    public const string Link = "/usr/local/bin/synod";
     public const string User = Service;
 
     private const string Service = "synod";
     private const string Units = "/etc/systemd/system";
 
-    /// <summary>The folder of the running program, if the machine has none installed.</summary>
-    public string? Program { get; init; }
+    /// <summary>The files of the running program, if the machine has none installed.</summary>
+    public IReadOnlyList<string>? Program { get; init; }
+
+    public bool HasLink { get; init; }
+
+    /// <summary>The member's host and why it is not this machine; otherwise null.</summary>
+    public string? AddressProblem { get; init; }
+
+    /// <summary>The <see cref="FolderStamp"/> of the folder.</summary>
+    public long Stamp { get; init; }
+
+    public long InstalledStamp { get; init; }
+
+    public string StampFile => $"/etc/synod/written-{Settings.GetValueOrDefault(ServeSettings.InitialClusterToken)}";
 
     public bool HasUser { get; init; }
 
@@ -49,6 +62,18 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     /// <summary>Outlasts the data's disk, as does the command that founds in the history of a shell.</summary>
     public string FoundedFile => $"/etc/synod/founded-{Settings.GetValueOrDefault(ServeSettings.InitialClusterToken)}";
 
+    /// <summary>What the operator must know after the commands.</summary>
+    public string Outcome => this switch
+    {
+        { Founding: ["restore", ..] } => "The member is restored, and starts. It can wait for the others, so restore "
+            + "all from the same file. Then run synod status. Users, passwords, permissions and S3 access keys are "
+            + "those of the file, so revoke again what you have revoked since.",
+        { IsRunning: false } or { Present: null } =>
+            "The member is started. journalctl -u synod shows what it waits for.",
+        _ when Decisive(Present).SetEquals(Decisive(Settings)) => "The member loads new certificates by itself.",
+        _ => "The settings have changed. They take effect with: systemctl restart synod",
+    };
+
     public static string ReadUnit()
     {
         using var reader = new StreamReader(typeof(Installation).Assembly.GetManifestResourceStream(UnitName)!);
@@ -67,15 +92,21 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     public List<string[]> Commands()
     {
         RequireSameMember();
+        RequireFittingFolder();
         RequireFirstFounding();
         List<string[]> commands = [];
         if (Program is not null)
         {
             // A repeated installation would take an interrupted copy for the program.
-            commands.Add(["cp", "-RT", Program, "/opt/synod.new"]);
+            commands.Add(["mkdir", "-p", "/opt/synod.new"]);
+            commands.Add(["cp", "-RH", .. Program, "/opt/synod.new"]);
             commands.Add(["chmod", "-R", "a+rX,go-w", "/opt/synod.new"]);
-            commands.Add(["ln", "-sf", Executable, "/usr/local/bin/synod"]);
+            commands.Add(["/opt/synod.new/synod", "--version"]); // A build can need a runtime that is missing.
             commands.Add(["mv", "-T", "/opt/synod.new", "/opt/synod"]);
+        }
+        if (!HasPackage && (Program is not null || !HasLink))
+        {
+            commands.Add(["ln", "-sf", Executable, Link]);
         }
         if (!HasUser)
         {
@@ -89,6 +120,7 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
         {
             commands.Add(["install", "-d", "-o", User, "-g", User, "-m", "0700", MissingBackups]);
         }
+        commands.Add(["install", "-D", "-m", "0644", $"{Folder}/{FolderStamp.Name}", StampFile]);
         commands.Add(
         [
             "install", "-D", "-o", User, "-m", "0600", "-t", CertificatesDirectory,
@@ -113,8 +145,32 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
         }
         commands.Add(["systemctl", "daemon-reload"]);
         commands.Add(["systemctl", "enable", UnitName]);
-        commands.Add(["systemctl", "start", UnitName]);
+        // A restored member can wait for another one before it reports its start.
+        string[] start = Founding is ["restore", ..] ? ["start", "--no-block"] : ["start"];
+        commands.Add(["systemctl", .. start, UnitName]);
         return commands;
+    }
+
+    /// <summary>A running member knows the others from its data, so their list needs no restart.</summary>
+    private static HashSet<(string, string)> Decisive(IReadOnlyDictionary<string, string> settings) =>
+        [.. from each in settings where each.Key != ServeSettings.InitialCluster select (each.Key, each.Value)];
+
+    private void RequireFittingFolder()
+    {
+        if (AddressProblem is not null)
+        {
+            throw new UserErrorException(
+                $"nothing was changed, because {Folder} is for {AddressProblem}. If that address leads here, as "
+                + "through NAT, let the member listen on 0.0.0.0, and add --ignore-address",
+                SynodCommandLine.ExitCodeFailure);
+        }
+        if (Stamp < InstalledStamp)
+        {
+            throw new UserErrorException(
+                $"nothing was changed, because {Folder} is older than the installed folder, and can have a revoked "
+                + "key. Run synod setup update on your own machine, and copy the folder again",
+                SynodCommandLine.ExitCodeFailure);
+        }
     }
 
     private void RequireSameMember()

@@ -16,11 +16,10 @@ internal sealed class MemberFolders(ClusterFolder folder, TextWriter output)
     {
         folder.Write(PlanOf(members));
         output.WriteLine($"""
-            {name} is a member. Copy {folder.FolderOfMember(name)} to its machine, and run this there as root:
+            {name} is a member. Copy {folder.FolderOfMember(name)} and the program's folder synod to its machine.
+            Run this there as root; if Synod is installed already, plain synod will do:
 
-              synod setup install {name}
-
-            The other folders list it too. Copy and install them later; that needs no restart.
+              synod/synod setup install {name}
             """);
     }
 

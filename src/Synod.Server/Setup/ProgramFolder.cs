@@ -2,7 +2,7 @@ using Synod.Server.CommandLine;
 
 namespace Synod.Server.Setup;
 
-/// <summary>An unpacked archive. It goes to every member, where all users can read it, so it has no secrets.</summary>
+/// <summary>An unpacked archive or the output of a build. All users of a member can read its installed copy.</summary>
 internal sealed class ProgramFolder(string path)
 {
     public static ProgramFolder Own { get; } = new(AppContext.BaseDirectory);
@@ -20,22 +20,27 @@ internal sealed class ProgramFolder(string path)
         }
     }
 
-    /// <summary>Returns the folder for an installation to copy.</summary>
-    /// <exception cref="UserErrorException">It is no archive, or it has a key or one of these backups.</exception>
-    public string ForCopy(IEnumerable<string> backups)
+    /// <summary>Returns what an installation copies: a whole archive, or else only the files of the program.</summary>
+    /// <exception cref="UserErrorException">It has no executable, or is an archive with a key or a backup.</exception>
+    public string[] ForCopy(IEnumerable<string> backups)
     {
-        if (!IsArchive)
+        if (!File.Exists(Path.Combine(path, "synod")))
         {
             throw new UserErrorException(
-            [
-                $"{Installation.Executable} is missing. Install the package, or move the program's folder there. Or "
-                + "run this command from an unpacked archive",
-            ]);
+                [$"{path} has no executable to install; use the package, an archive, or the output of dotnet publish"]);
+        }
+        if (!IsArchive)
+        {
+            return [.. Directory.GetFiles(path).Where(IsOfProgram).Order(StringComparer.Ordinal)];
         }
         foreach (var secret in backups.Concat(Directory.EnumerateFiles(path, "*.key", SearchOption.AllDirectories)))
         {
             RequireOutside(secret);
         }
-        return path;
+        return [Path.Combine(path, ".")];
     }
+
+    private static bool IsOfProgram(string file) =>
+        Path.GetFileName(file).Split('.', 2) is ["synod"] or ["synod", "dbg" or "deps.json" or "runtimeconfig.json"]
+        || Path.GetExtension(file) is ".so" or ".dll" or ".pdb";
 }

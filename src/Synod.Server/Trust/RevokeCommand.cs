@@ -35,7 +35,12 @@ internal sealed class RevokeCommand(Option<string> directory)
 
     private readonly Option<bool> _offline = new("--offline")
     {
-        Description = "Only write ca.crl, for you to copy. Without a certificate or a login, that is the default.",
+        Description = "Only write ca.crl, for you to copy. That is the default without a login or synod setup.",
+    };
+
+    private readonly Option<bool> _cutOff = new("--cut-off")
+    {
+        Description = "Revoke it although a member still uses it, for example because its key is stolen.",
     };
 
     private string[] _serials = [];
@@ -45,7 +50,7 @@ internal sealed class RevokeCommand(Option<string> directory)
     {
         var command = new Command("revoke", "Revoke all certificates of members or users, on all members and for good.")
         {
-            directory, _names, _earlier, _file, _offline,
+            directory, _names, _earlier, _file, _offline, _cutOff,
         };
         ClientCommands.Bind(command, TellClusterAsync);
         var connected = (AsynchronousCommandLineAction)command.Action!;
@@ -121,6 +126,14 @@ internal sealed class RevokeCommand(Option<string> directory)
         {
             return ExitCode.Failed; // No cluster is named.
         }
+        if (!parsed.GetValue(_cutOff))
+        {
+            var before = await actions.Trust.AskAsync(cancellation).ConfigureAwait(false);
+            if (CutOffRule.Refusal(before, _ids, parsed.GetValue(_earlier) ? NamesIn(parsed) : []) is { } refusal)
+            {
+                throw new UserErrorException(refusal, ExitCode.Failed);
+            }
+        }
         var members = await actions.Trust.RevokeAsync(_ids, NamesIn(parsed), cancellation).ConfigureAwait(false);
         var output = parsed.InvocationConfiguration.Output;
         await output.WriteLineAsync($"revoked in the cluster: {_ids.Length} certificate{(_ids.Length == 1 ? "" : "s")}")
@@ -157,6 +170,13 @@ internal sealed class RevokeCommand(Option<string> directory)
     private int WriteList(ParseResult parsed, bool isInCluster)
     {
         var authority = AuthorityOf(parsed);
+        var isOfSetup = ClusterFolder.Around(CertsCommand.DirectoryOf(parsed, directory)) is not null;
+        if (isOfSetup && !isInCluster && !parsed.GetValue(_offline))
+        {
+            throw new UserErrorException(
+                "not revoked in the cluster: name the folder of synod setup in SYNOD_PROFILE or --profile",
+                ExitCode.Failed);
+        }
         if (_serials.Length > 0)
         {
             authority.Revoke(_serials, DateTimeOffset.UtcNow);
@@ -164,8 +184,9 @@ internal sealed class RevokeCommand(Option<string> directory)
         }
         foreach (var name in isInCluster ? [] : NamesIn(parsed))
         {
-            parsed.InvocationConfiguration.Output.WriteLine(
-                $"{name}: revoked; copy {authority.RevocationFile} to every member");
+            parsed.InvocationConfiguration.Output.WriteLine(isOfSetup
+                ? $"{name}: not yet revoked in the cluster; install the folders of the members"
+                : $"{name}: revoked; copy {authority.RevocationFile} to every member");
         }
         return ExitCode.Ok;
     }

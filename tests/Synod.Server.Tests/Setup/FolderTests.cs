@@ -100,8 +100,9 @@ public sealed class FolderTests : CommandTest
     {
         var program = new ProgramFolder(PathOf("synod"));
         UserFiles.Write(PathOf("synod/deploy/synod.service"), "");
+        UserFiles.Write(PathOf("synod/synod"), "");
 
-        Assert.Equal(PathOf("synod"), program.ForCopy([PathOf("synod.backup")]));
+        Assert.Equal([Path.Combine(PathOf("synod"), ".")], program.ForCopy([PathOf("synod.backup")]));
         Assert.Throws<UserErrorException>(() => program.ForCopy([PathOf("synod/monday.backup")]));
         UserFiles.Write(PathOf("synod/prod/certs/ca.key"), "");
         Assert.Throws<UserErrorException>(() => program.ForCopy([]));
@@ -109,7 +110,7 @@ public sealed class FolderTests : CommandTest
 
     [Fact]
     public async Task A_printed_command_keeps_its_words_as_text() => Assert.Matches(
-        """scp -r (['"]).*a&b.*n1\1 \1\[::1]:\1""", await SucceedAsync("setup new ~/a&b n1=::1"));
+        """scp -r synod (['"]).*a&b.*n1\1 \1\[::1]:\1""", await SucceedAsync("setup new ~/a&b n1=::1"));
 
     [Fact]
     public async Task The_folders_follow_a_replacement()

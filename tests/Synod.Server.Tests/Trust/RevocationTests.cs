@@ -42,12 +42,16 @@ public sealed class RevocationTests
     public async Task A_member_is_cut_off_unless_the_majority_needs_it()
     {
         await using var cluster = await TlsCluster.StartAsync(3);
-        Assert.Matches("^1 .*without n1, n2, the running voters", await cluster.CertsAsync("revoke n1 n2"));
+        Assert.Matches("^1 .*without n1, n2, the running voters", await cluster.CertsAsync("revoke n1 n2 --cut-off"));
         Assert.Matches("^1 .*has logged in with", await cluster.CertsAsync("revoke root"));
-        Assert.Matches("^0 ", await cluster.CertsAsync("revoke n2"));
+        Assert.Matches("^1 .*n2 still uses", await cluster.CertsAsync("revoke n2"));
+        await cluster.OfflineAsync("member n2");
+        Assert.Matches("^1 .*n2 still uses", await cluster.CertsAsync("revoke n2 --earlier"));
+        Assert.Matches("^0 ", await cluster.CertsAsync("revoke n2 --cut-off"));
         await cluster.UntilAsync(() => Task.FromResult(Links() == 0));
 
         await cluster.OfflineAsync("member n2");
+        Assert.Matches("^1 .*n2 does not answer", await cluster.CertsAsync("revoke n2 --earlier"));
         cluster.Copy("n2", "n2.crt", "n2.key");
         await cluster.UntilAsync(() => Task.FromResult(Links() == 2));
         await cluster.UntilAsync(async () =>

@@ -1,0 +1,42 @@
+using System.CommandLine;
+using Synod.Server.CommandLine;
+using Synod.Server.Commands;
+using Synod.Server.Trust;
+
+namespace Synod.Server.Setup;
+
+/// <summary>What only the operator's folder can add to the result of a command.</summary>
+internal static class FolderHints
+{
+    private const int SearchedFoldersMax = 256;
+
+    /// <summary>The profile is only suggested, because the working directory must not choose a cluster.</summary>
+    public static string? ForgottenProfile(ParseResult parsed, string directory)
+    {
+        string[] targets = ["--endpoints", "--directory"];
+        if (!Profile.IsLeftOut(parsed.CommandResult)
+            || Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable)
+            || targets.Any(flag => parsed.GetResult(flag) is { Tokens.Count: > 0 }))
+        {
+            return null;
+        }
+        try
+        {
+            var found = Directory.EnumerateDirectories(directory).Take(SearchedFoldersMax).Prepend(directory)
+                .Where(static path => new ClusterFolder(path).Exists).Order(StringComparer.Ordinal).ToList();
+            return found.Count == 0
+                ? null
+                : "no profile is named. For a cluster of synod setup, set SYNOD_PROFILE or --profile to "
+                    + string.Join(" or ", found.Select(Path.GetFullPath));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null; // The command has reported its own failure, which needs no readable directory.
+        }
+    }
+
+    public static string? OpenReplacement(ParseResult parsed) =>
+        ClusterFolder.OfClient(parsed) is { } folder && new ReplacementFiles(folder.CertificatesDirectory).HasBegun
+            ? "the replacement of the authority is unfinished; run synod certs replace-authority"
+            : null;
+}

@@ -1,0 +1,102 @@
+using System.Net;
+using Synod.Server.CommandLine;
+using Synod.Server.Setup;
+using Synod.Server.Trust;
+
+namespace Synod.Server.Tests.Setup;
+
+[Trait("Category", "Slow")]
+public sealed class OperatorMistakeTests : CommandTest
+{
+    private const string New = "setup new ~/prod n1=127.0.0.1 n2=192.0.2.2 n3=2001:db8::3";
+
+    [Fact]
+    public async Task The_output_of_a_build_is_installed_without_other_files()
+    {
+        await SucceedAsync(New);
+        var program = new ProgramFolder(PathOf(""));
+        Assert.Throws<UserErrorException>(() => program.ForCopy([]));
+        string[] files = ["librocksdb.so", "synod", "synod.backup", "n1.key"];
+        Array.ForEach(files, file => UserFiles.Write(PathOf(file), ""));
+
+        Assert.Equal(files[..2].Select(PathOf), program.ForCopy([]));
+        Assert.Contains(Of("n1").Commands(), words => words.Contains(Installation.Link)); // Also after a copy by hand.
+    }
+
+    [Theory]
+    [InlineData("n2", "192.0.2.2")]
+    [InlineData("n3", "2001:db8::3")]
+    public async Task The_folder_of_another_machine_is_refused(string name, string address)
+    {
+        await SucceedAsync(New);
+        var host = MemberAddress.HostOf(Of(name).Settings)!;
+
+        Assert.Null(MemberAddress.ProblemOf(host, [IPAddress.Parse(address)]));
+        var elsewhere = Of(name) with { AddressProblem = MemberAddress.ProblemOf(host, [IPAddress.Loopback]) };
+        Assert.Throws<UserErrorException>(elsewhere.Commands);
+    }
+
+    [Fact]
+    public async Task An_older_folder_is_refused_even_if_the_clock_went_back()
+    {
+        await SucceedAsync(New);
+        FolderStamp.Advance(Of("n1").Folder, DateTimeOffset.UtcNow.AddDays(1));
+        var older = Of("n1");
+        await SucceedAsync("certs member n1=127.0.0.1 --profile ~/prod");
+        var newer = Of("n1");
+
+        Assert.Throws<UserErrorException>((older with { InstalledStamp = newer.Stamp }).Commands);
+        Assert.Contains(
+            (newer with { InstalledStamp = newer.Stamp }).Commands(), words => words.Contains(newer.StampFile));
+    }
+
+    [Fact]
+    public async Task Only_new_settings_ask_for_a_restart()
+    {
+        await SucceedAsync(New);
+        var running = Of("n1") with { Present = Of("n1").Settings, IsRunning = true };
+        await SucceedAsync("setup update --profile ~/prod --set log-format=json");
+
+        Assert.DoesNotMatch("restart", running.Outcome);
+        Assert.Matches("restart", (running with { Settings = Of("n1").Settings }).Outcome);
+    }
+
+    [Fact]
+    public async Task A_forgotten_profile_and_an_unfinished_replacement_are_named()
+    {
+        var root = SynodCommandLine.BuildRoot();
+        Assert.Null(FolderHints.ForgottenProfile(root.Parse("status"), PathOf("")));
+        await SucceedAsync(New);
+
+        Assert.Matches("SYNOD_PROFILE.*prod$", FolderHints.ForgottenProfile(root.Parse("certs user a"), PathOf("")));
+        Assert.NotNull(FolderHints.ForgottenProfile(root.Parse("status"), PathOf("prod")));
+        Assert.Null(FolderHints.ForgottenProfile(root.Parse("status --endpoints 127.0.0.1:1"), PathOf("")));
+        await FailAsync("certs revoke n2 --directory ~/prod/certs", "SYNOD_PROFILE");
+        Assert.Matches("not yet revoked", await SucceedAsync("certs revoke n2 --directory ~/prod/certs --offline"));
+
+        var check = root.Parse(["check", "--profile", PathOf("prod")]);
+        Assert.Null(FolderHints.OpenReplacement(check));
+        new ReplacementFiles(PathOf("prod/certs")).Begin(TimeSpan.FromDays(1));
+        Assert.NotNull(FolderHints.OpenReplacement(check));
+    }
+
+    [Fact]
+    public async Task A_restore_retires_the_old_members_and_works_in_any_order()
+    {
+        await SucceedAsync(New);
+
+        Assert.Matches(
+            "(?s)disable --now.*leases.*--restore.*revoke n1 --earlier.*revoke n2 n3 --profile",
+            await SucceedAsync("setup new ~/next n1=127.0.0.9 --from ~/prod"));
+        Assert.Contains("--no-block", (Of("n1") with { Founding = ["restore", "file"] }).Commands()[^1]);
+    }
+
+    private Installation Of(string name)
+    {
+        var folder = PathOf($"prod/members/{name}");
+        return new(folder, UserFiles.ReadSettings($"{folder}/{Installation.SettingsName}"))
+        {
+            Stamp = FolderStamp.Read($"{folder}/{FolderStamp.Name}"),
+        };
+    }
+}
