@@ -25,6 +25,9 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, ul
     private readonly TimeProvider _time = calls.Host.Time;
     private readonly List<PendingUpdate> _updates = [];
     private ValueAnswer? _known;
+    private TimeSpan? _lastRoundTrip;
+
+    /// <summary>The shorter of the last two, so that one wait for a frozen voter does not prolong the place.</summary>
     private TimeSpan _roundTrip;
 
     /// <summary>The answer for an update whose time is over.</summary>
@@ -185,7 +188,9 @@ internal sealed class UpdateBatch(ValueCalls calls, ReadOnlyMemory<byte> key, ul
         _updates.ForEach(static update => update.PrecedesRead = true);
         var sent = _time.GetTimestamp();
         var answer = await send();
-        _roundTrip = _time.GetElapsedTime(sent);
+        var took = _time.GetElapsedTime(sent);
+        _roundTrip = _lastRoundTrip < took ? _lastRoundTrip.Value : took;
+        _lastRoundTrip = took;
         return answer;
     }
 
