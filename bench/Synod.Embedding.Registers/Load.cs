@@ -7,6 +7,9 @@ namespace Synod.Embedding.Registers;
 /// <summary>The result of a closed loop. Its pause is the longest time of a caller between two successes.</summary>
 internal sealed record Load(long Done, long Failed = 0, double PauseMs = 0)
 {
+    /// <summary>A freeze begins after this time. Pauses that end before it do not count.</summary>
+    public const int LeadSeconds = 1;
+
     private const int Keys = 100_000;
 
     public static byte[] Value { get; } = new byte[64];
@@ -37,7 +40,10 @@ internal sealed record Load(long Done, long Failed = 0, double PauseMs = 0)
             {
                 failed++;
             }
-            pauseMs = Math.Max(pauseMs, time.Elapsed.TotalMilliseconds - sinceMs);
+            if (time.Elapsed.TotalSeconds >= LeadSeconds)
+            {
+                pauseMs = Math.Max(pauseMs, time.Elapsed.TotalMilliseconds - sinceMs);
+            }
         }
         return new(done, failed, pauseMs);
     }

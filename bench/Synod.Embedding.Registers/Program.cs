@@ -68,8 +68,8 @@ async Task FreezeEachAsync()
     List<Load[]> others = [];
     for (var frozen = 0; frozen < 3; frozen++)
     {
-        var running = processes.AskAsync(_ => $"pauses {frozenFor + 1} 1");
-        await Task.Delay(TimeSpan.FromSeconds(1));
+        var running = processes.AskAsync(_ => $"pauses {Load.LeadSeconds + frozenFor} 1");
+        await Task.Delay(TimeSpan.FromSeconds(Load.LeadSeconds));
         await processes.FreezeAsync(frozen, TimeSpan.FromSeconds(frozenFor));
         others.AddRange((await running).Where((_, i) => i != frozen));
         await Task.Delay(TimeSpan.FromSeconds(1));
