@@ -14,14 +14,27 @@ internal sealed class DelayingServer(IServer server) : IServer
     /// <summary>The first connection.</summary>
     public Link? First { get; private set; }
 
+    /// <summary>The last connection that has loaded an object. The first one can have timed out.</summary>
+    public Link? Reading { get; private set; }
+
     public async Task<Link> ConnectAsync(CancellationToken cancellationToken)
     {
         var link = await server.ConnectAsync(cancellationToken);
         First ??= link;
+        var delay = Delay;
         var (input, output) = (new Pipe(), new Pipe());
-        _ = ForwardAsync(link.Input, input.Writer, Delay);
-        _ = ForwardAsync(output.Reader, link.Output, Delay);
+        _ = ForwardAsync(link.Input, input.Writer, delay);
+        _ = ForwardAsync(output.Reader, link.Output, OnRequest);
         return link with { Input = input.Reader, Output = output.Writer };
+
+        Task OnRequest(string text)
+        {
+            if (text.Contains("loadBefore", StringComparison.Ordinal))
+            {
+                Reading = link;
+            }
+            return delay(text);
+        }
     }
 
     private static async Task ForwardAsync(PipeReader from, PipeWriter to, Func<string, Task> delay)

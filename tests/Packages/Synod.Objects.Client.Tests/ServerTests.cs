@@ -167,6 +167,7 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     public async Task A_store_reads_its_own_commit_through_a_connection_that_was_opened_meanwhile()
     {
         var delaying = new DelayingServer(server.Server);
+        (await delaying.ConnectAsync(default)).Owner!.Dispose(); // As after a slow start of the server.
         await using var store = ObjectStore.Open<Counter>([delaying], server.NewDatabase(), null);
         await CountAsync(store);
         TaskCompletionSource registered = new(), committed = new(), asked = new();
@@ -188,11 +189,12 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
         {
             counter.Value++;
             delaying.Delay = Delay;
-            delaying.First!.Owner!.Dispose();
+            delaying.Reading!.Owner!.Dispose();
             while (!registered.Task.IsCompleted)
             {
                 await Task.Yield();
-                await Task.WhenAny(reading = ReadAsync(store), registered.Task);
+                reading = ReadAsync(store);
+                await Task.WhenAny(reading, registered.Task).Unwrap();
             }
         });
         var value = ReadAsync(store);
