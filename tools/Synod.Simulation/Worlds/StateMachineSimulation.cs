@@ -69,6 +69,11 @@ public static class StateMachineSimulation
         {
             var state = (T)replica;
             var builder = new TransactionBuilder(state, state.Rows, writer: random, conflicts: 0);
+            if (state.Json.HasContract && state.Rows.Revision == 0)
+            {
+                builder.TryAdd(Upkeep.Register(new("1", ["1"], ["1"], static _ => false), long.MaxValue), out _);
+                return builder.Transaction.ToBytes();
+            }
             if (Array.Find(state.Schema.Indexes, index => !index.ExistsIn(state.Rows)) is { } missing)
             {
                 builder.TryAdd(Upkeep.Build(missing), out _);

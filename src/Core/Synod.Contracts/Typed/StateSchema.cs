@@ -20,8 +20,14 @@ internal sealed class StateSchema
             .. declared.Select(static each => each.Format).DistinctBy(static format => format.Name)
                 .OrderBy(static format => format.Name, StringComparer.Ordinal),
         ];
-        Tables = Array.ConvertAll(Formats, format => TableShape.Of(format, view.Json));
-        Array.ForEach(Tables, RefuseInnerRenames);
+        if (view.Json.HasContract)
+        {
+            ContractCheck.Run(declared.Select(static each => each.Format), view.Json);
+        }
+        else
+        {
+            Array.ForEach(Formats, format => RefuseInnerRenames(TableShape.Of(format, view.Json)));
+        }
         OfOneType = Array.FindAll(
             Formats, one => declared.TrueForAll(each => each.Format.Name != one.Name || each.Format.Type == one.Type));
         Indexes =
@@ -30,6 +36,7 @@ internal sealed class StateSchema
                where each.Index is not null
                select new DeclaredIndex(each.Format, each.Index!.Value.Kind, each.Index.Value.Properties, view.Json),
         ];
+        Tables = Array.ConvertAll(Formats, format => ShapeOf(format, view.Json));
     }
 
     public RowFormat[] Formats { get; }
@@ -50,6 +57,24 @@ internal sealed class StateSchema
     /// <summary>The indexes that have a property of a table's rows, by its name in JSON.</summary>
     public IEnumerable<DeclaredIndex> IndexesOn(string table, string name) => Indexes.Where(
         index => index.Format.Table == table && index.Definition.Columns.Any(column => column.Names[^1] == name));
+
+    private TableShape ShapeOf(RowFormat format, StateJson json)
+    {
+        var shape = TableShape.Of(format, json);
+        var indexes = Indexes.Where(index => index.Format.Name == format.Name).ToList();
+        return !json.HasContract ? shape : shape with
+        {
+            HasContract = true,
+            Indexed = PathsIn(indexes),
+            Unique = PathsIn(indexes.Where(static index => index.Definition.Kind == IndexKind.Unique)),
+        };
+
+        static string[] PathsIn(IEnumerable<DeclaredIndex> indexes) =>
+        [
+            .. indexes.SelectMany(static index => index.Properties).Cast<ContractIndexedProperty>()
+                .Select(static property => property.Path).Distinct().Order(StringComparer.Ordinal),
+        ];
+    }
 
     private static void RefuseInnerRenames(TableShape table)
     {
@@ -81,6 +106,11 @@ internal sealed class StateSchema
         try
         {
             return property.GetValue(view);
+        }
+        catch (TargetInvocationException e) when (view.Json.HasContract)
+        {
+            throw new StateFormatException(
+                $"{property.Name} cannot be declared: {e.InnerException?.Message}", e.InnerException);
         }
         catch (TargetInvocationException e)
         {

@@ -27,7 +27,15 @@ public sealed class TestState<T>
     {
         (_replica, _members, _self) = (replica, members, FormattableString.Invariant($"{replica.Rows.Revision}"));
         members.Add(_self);
-        Settle();
+        try
+        {
+            Settle();
+        }
+        catch (StateFormatException) when (_machine.Json.HasContract)
+        {
+            members.Remove(_self);
+            throw;
+        }
     }
 
     /// <summary>The present state, for reading. Later commands do not change it.</summary>
@@ -60,6 +68,7 @@ public sealed class TestState<T>
     /// <summary>Starts another version of the application on the same rows, as in a rolling deployment.</summary>
     /// <typeparam name="TOther">Its state.</typeparam>
     /// <exception cref="UniqueIndexException">The rows violate one of its indexes.</exception>
+    /// <exception cref="StateFormatException">A cluster would refuse that <see cref="ContractState"/>.</exception>
     public TestState<TOther> StartBeside<TOther>()
         where TOther : TypedStateMachine, new() => new(_replica, _members);
 
@@ -72,7 +81,12 @@ public sealed class TestState<T>
 
     private void Settle()
     {
-        Finish(Upkeep.Register(Members, long.MaxValue));
+        var registration = new Registration(Members, long.MaxValue);
+        Finish(registration.Step);
+        if (registration.Refusal is { } refusal)
+        {
+            throw new StateFormatException(refusal);
+        }
         Array.ForEach(_machine.Schema.Indexes, index => Finish(Upkeep.Build(index)));
     }
 

@@ -8,7 +8,7 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>
 /// A replicated state of tables and cells, which an <see cref="ICommand{TState, TAnswer}"/> changes. A derived class
-/// names its tables and cells in properties, and has no fields.
+/// names its tables and cells in properties, and has no fields. Derive a new state from <see cref="ContractState"/>.
 /// </summary>
 /// <remarks>
 /// A command runs on the instance that calls it, and the log has only its changes. So replicas stay equal although
@@ -27,9 +27,14 @@ public abstract class TypedStateMachine : IStateMachine
     /// <param name="json">Knows the commands and the stored values. Text and the usual numbers need no entry.</param>
     /// <exception cref="StateFormatException">The derived class has a field.</exception>
     protected TypedStateMachine(JsonSerializerContext json)
+        : this(json, hasContract: false)
+    {
+    }
+
+    private protected TypedStateMachine(JsonSerializerContext json, bool hasContract)
     {
         ArgumentNullException.ThrowIfNull(json);
-        Json = StateJson.Of(json);
+        Json = StateJson.Of(json, hasContract);
         RefuseFields(GetType());
         _schema = new(() => new StateSchema(ViewOf(Rows.Empty)));
     }
@@ -38,7 +43,9 @@ public abstract class TypedStateMachine : IStateMachine
 
     ulong IStateMachine.EffectSum => _store.Sum;
 
-    byte IStateMachine.FormatVersion => Rows.HasIndexes ? RowStore.IndexFormat : RowStore.FirstFormat;
+    byte IStateMachine.FormatVersion => Rows.HasIndexes
+        ? Rows.Of(RowKey.Indexes).Between(null, null).Max(static entry => IndexDefinition.FormatOf(entry.Row))
+        : RowStore.FirstFormat;
 
     internal StateJson Json { get; }
 
@@ -65,7 +72,7 @@ public abstract class TypedStateMachine : IStateMachine
     ISnapshotCursor IStateMachine.OpenSnapshot() => _store.OpenSnapshot();
 
     ISnapshotBuilder? IStateMachine.BuildFromSnapshot(byte formatVersion) =>
-        formatVersion is RowStore.FirstFormat or RowStore.IndexFormat ? RowStore.Build(With) : null;
+        formatVersion is >= RowStore.FirstFormat and <= RowStore.InnerIndexFormat ? RowStore.Build(With) : null;
 
     /// <summary>A state for one read. Later commands do not change it.</summary>
     internal TypedStateMachine ViewOf(Rows rows) => With(new UnitOfWork(rows, this, isReadOnly: true));

@@ -117,7 +117,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         format.Upgrade(json.Stored.Parse(Given)!, line.Format ?? format.Version);
 
     private object ReadWhole(StateJson json, RowFormat format) =>
-        GivenValue.Read(StoredJson.BytesOf(Upgraded(json, format)), format.Type, json);
+        GivenValue.Read(RowText.BytesOf(Upgraded(json, format)), format.Type, json);
 
     /// <summary>Reads the line like a stored row, which can be older than some properties of its type.</summary>
     private object ReadExported(StateView view, RowFormat format)

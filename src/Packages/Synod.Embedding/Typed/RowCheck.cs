@@ -67,7 +67,7 @@ internal sealed class RowCheck
         var (enums, id) = (EnumsOf(shape), format.Id?.Invoke());
         var ownSince = rows.Find(TableShape.KeyOf(format, json))?.Stamp ?? ulong.MaxValue;
         // A calculation can give the stored value in one row, and another value in the next row of that form.
-        var readsAll = TableHistory.Of(rows, format, json).HasDroppedSetters;
+        var readsAll = !json.HasContract && TableHistory.Of(rows, format, json).HasDroppedSetters;
         foreach (var (name, row) in rows.Of(format.Table).WrittenAfter(_checkedUpTo > rows.Revision ? 0 : _checkedUpTo))
         {
             cancellationToken.ThrowIfCancellationRequested();

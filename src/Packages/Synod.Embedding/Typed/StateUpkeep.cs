@@ -36,6 +36,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private long _membersKnownAt;
     private volatile WriterRules _rules = new();
     private volatile Obstacle? _problem;
+    private volatile string? _refusal;
     private volatile string? _warning;
     private string? _warningKind;
 
@@ -49,6 +50,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
 
     /// <summary>Why this version cannot use the rows; null if it can.</summary>
     public string? Problem => _problem?.Reason;
+
+    /// <summary>Why the <see cref="Admission"/> has refused this version, which then serves no request.</summary>
+    public string? Refusal => _refusal;
 
     /// <summary>The problem without keys and values, for users who may not read the rows.</summary>
     public string? ProblemSummary => _problem?.Summary;
@@ -131,9 +135,12 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         var mayWait = !Started.IsCompleted && Stopwatch.GetElapsedTime(_membersKnownAt) < OthersWithin;
         _rules = new(InstanceShape.AllIn(replica.Rows).Where(i => i.Member != _view.Members.Self)
             .Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
-        // Only indexes and formats depend on the registration, which takes further rounds.
-        _ = replica is { Schema.Indexes: [], Rows.HasIndexes: false } && !WritesOlderFormat(replica)
-            && _started.TrySetResult();
+        // Only indexes, formats and the contract depend on the registration, which takes further rounds.
+        if (replica is { Schema.Indexes: [], Rows.HasIndexes: false, Json.HasContract: false }
+            && !WritesOlderFormat(replica))
+        {
+            _started.TrySetResult();
+        }
         var problem = await RegisterAsync(replica.Rows).ConfigureAwait(false);
         replica.PreparedIndexes.Prepare(replica.Rows, Rules.BytesMax);
         foreach (var index in problem is null ? replica.Schema.Indexes : [])
@@ -156,12 +163,12 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             return; // In a new cluster, a value could otherwise be refused for a version that never ran.
         }
         _started.TrySetResult();
-        var unreadable = _rows.Run(replica, _stopping.Token);
+        var unreadable = replica.Json.HasContract && problem is not null ? null : _rows.Run(replica, _stopping.Token);
         problem = unreadable is { IsFatal: true }
             ? new($"it cannot read a stored row of {unreadable.Table}", unreadable.Reason)
             : problem;
         Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules, unreadable) : null);
-        await ExpireAsync(replica.Schema).ConfigureAwait(false);
+        await ExpireAsync(Refusal is null ? replica.Schema.Indexes : []).ConfigureAwait(false);
     }
 
     private async Task<Obstacle?> RegisterAsync(Rows rows)
@@ -169,17 +176,25 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
         var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
         var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
-        var problem = inputs == _registered
-            ? null
-            : await FinishAsync(Upkeep.Register(members, bytesMax), "its registration").ConfigureAwait(false);
-        _registered = problem is null ? inputs : default;
-        return problem is null ? null : new("it cannot register its version", problem);
+        if (inputs == _registered)
+        {
+            return null;
+        }
+        var registration = new Registration(members, bytesMax);
+        var failure = await FinishAsync(registration.Step, "its registration").ConfigureAwait(false);
+        _refusal = registration.Refusal is { } reason ? $"the cluster refuses this version: {reason}" : null;
+        _registered = (_refusal ?? failure) is null ? inputs : default;
+        if (_refusal is { } refusal)
+        {
+            return new("the cluster refuses its version", refusal);
+        }
+        return failure is null ? null : new("it cannot register its version", failure);
     }
 
     /// <summary>It fails only for reasons that the problem or the warning of the state already has.</summary>
-    private async Task ExpireAsync(StateSchema schema)
+    private async Task ExpireAsync(DeclaredIndex[] indexes)
     {
-        var removals = schema.Indexes.Where(static index => index.Definition.Kind == IndexKind.Expiry)
+        var removals = indexes.Where(static index => index.Definition.Kind == IndexKind.Expiry)
             .Select(index => Upkeep.Expire(index, _view.Members));
         foreach (var step in removals.Prepend(Upkeep.ReportTime(_view.Members, node.Options.Time.GetUtcNow())))
         {

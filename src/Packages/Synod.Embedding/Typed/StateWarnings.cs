@@ -28,11 +28,11 @@ internal sealed class StateWarnings(MemberView members)
         {
             return ("row", $"the requests for a row fail: {unreadable.Reason}");
         }
-        if (_compared.Instances != rows.Of(RowKey.Instances))
+        if (!replica.Json.HasContract && _compared.Instances != rows.Of(RowKey.Instances))
         {
             var conflicts =
                 from other in InstanceShape.AllIn(rows)
-                where other.Member != members.Members.Self
+                where other.Member != members.Members.Self && !other.Shape.IsRefused
                 from conflict in new StateShape(replica.Schema.Tables).CertainConflictsWith(new(other.Shape.Tables))
                 select $"{members.NameOf(other.Member)} runs another version: {conflict}";
             _compared = (rows.Of(RowKey.Instances), conflicts.FirstOrDefault());

@@ -58,6 +58,10 @@ internal sealed class TypedState
         try
         {
             await AwaitStartAsync(cancellationToken).ConfigureAwait(false);
+            if (Upkeep.Refusal is { } refusal)
+            {
+                throw new StateFormatException($"The state machine {Requests.Name} takes no command: {refusal}");
+            }
             var stored = new StoredCommand<T>(_json!, command, requestId);
             return (TAnswer)(await _writer.ExecuteAsync(stored, span, cancellationToken).ConfigureAwait(false))!;
         }
@@ -75,8 +79,7 @@ internal sealed class TypedState
         using var span = StateTraces.Start(linearizable ? "read" : "local read", Requests.Name, typeof(TResult));
         try
         {
-            if (_hasIndexes && (linearizable || Requests.Replica is not { } own
-                || !Array.TrueForAll(own.Schema.Indexes, index => index.ExistsIn(own.Rows))))
+            if (!Upkeep.Started.IsCompleted && NeedsUpkeep(linearizable))
             {
                 await AwaitStartAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -94,6 +97,18 @@ internal sealed class TypedState
         {
             throw;
         }
+    }
+
+    /// <summary>A local read works without a majority if the replica has the indexes and the catalogs.</summary>
+    private bool NeedsUpkeep(bool linearizable)
+    {
+        if (!_hasIndexes && _json?.HasContract != true)
+        {
+            return false;
+        }
+        return linearizable || Requests.Replica is not { } own
+            || !Array.TrueForAll(own.Schema.Indexes, index => index.ExistsIn(own.Rows))
+            || (own.Json.HasContract && !Admission.IsRecorded(own.Schema.Tables, own.Rows));
     }
 
     /// <summary>Waits until the upkeep knows the members and has built the indexes, or knows why it cannot.</summary>

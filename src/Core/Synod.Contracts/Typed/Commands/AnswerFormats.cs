@@ -8,48 +8,28 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type type)
 {
-    /// <summary>The answer as all members can read it.</summary>
-    /// <param name="own">Its JSON.</param>
-    /// <param name="rows">Know the versions that the members have.</param>
-    /// <param name="versions">Gets the versions in the result.</param>
-    /// <exception cref="StateFormatException">The answer does not survive a downgrade.</exception>
-    public byte[] Downgrade(byte[] own, Rows rows, List<(string Format, uint Version)> versions) =>
-        Convert(own, [], (format, part) =>
-        {
-            var version = format.WrittenVersionIn(rows);
-            if (version > 0 && !versions.Contains((format.Name, version)))
-            {
-                versions.Add((format.Name, version));
-            }
-            var older = version == format.Version ? null : format.Downgrade(part.DeepClone(), version);
-            return older is null || JsonNode.DeepEquals(format.Upgrade(older.DeepClone(), version), part)
-                ? older
-                : throw RowFormat.NeedsNewVersion($"The answer {format.Type.Name}");
-        });
-
-    /// <summary>The answer in the own formats; the same array if it has them.</summary>
-    /// <exception cref="StateFormatException">It has a newer format.</exception>
-    public byte[] Upgrade(byte[] stored, List<(string Format, uint Version)> versions, string what)
+    /// <exception cref="StateFormatException">The answer has a format that this version lacks.</exception>
+    public void RefuseNewer(List<(string Format, uint Version)> versions, string what)
     {
         var formats = schema.Formats;
-        if (versions.Exists(kept => !formats.Any(own => own.Name == kept.Format && own.Version >= kept.Version)))
+        if (versions.Exists(
+            kept => kept.Version > (Array.Find(formats, own => own.Name == kept.Format)?.Version ?? 0)))
         {
             throw new StateFormatException(
                 $"A newer version of the application has carried out the command, and has written {what}.");
         }
-        return Convert(stored, versions, (format, part) =>
-            versions.Find(kept => kept.Format == format.Name).Version is var from && from < format.Version
-                ? format.Upgrade(part.DeepClone(), from)
-                : null);
     }
 
     /// <summary>The upgrade of an object also converts what is inside, so only the outermost parts count.</summary>
     /// <remarks>Among the formats of a type, the kept one comes first. Another would repeat its upgrades.</remarks>
-    private byte[] Convert(
+    public byte[] Convert(
         byte[] answer, List<(string Format, uint Version)> kept, Func<RowFormat, JsonNode, JsonNode?> convert)
     {
-        var (formats, types) = (schema.Formats, json);
-        if (!Array.Exists(formats, static format => format.Version > 0))
+        var types = json;
+        // With the contract, a table without upgrades still has its recorded defaults.
+        var formats = Array.FindAll(
+            schema.Formats, each => each.Version > 0 || (types.HasContract && Applies(each, kept)));
+        if (formats.Length == 0)
         {
             return answer;
         }
@@ -57,10 +37,11 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
         List<JsonNode> done = [];
         foreach (var place in Enumerable.Reverse(JsonPlace.AllOf(root, json.ContractOf(type), static _ => true)))
         {
-            var format = formats.Where(each => each.Version > 0 && each.Type == place.Declared.Type
+            var format = formats.Where(each => each.Type == place.Declared.Type
                     && (each.Table == RowKey.Answers || types.Shapes.Of(each.Type)[0].Type == ValueShape.Object))
                 .OrderBy(each => !kept.Exists(version => version.Format == each.Name))
-                .ThenBy(static each => each.Table != RowKey.Answers).FirstOrDefault();
+                .ThenBy(static each => each.Table != RowKey.Answers).ThenBy(static each => each.Version == 0)
+                .FirstOrDefault();
             if (format is null || (done is [.., var outer] && IsInside(place.Node, outer)))
             {
                 continue;
@@ -73,8 +54,12 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
                 Replace(place.Node, converted);
             }
         }
-        return isChanged ? StoredJson.BytesOf(root) : answer;
+        return isChanged ? RowText.BytesOf(root) : answer;
     }
+
+    /// <summary>An answer from before its declaration has the formats of the rows inside it.</summary>
+    private static bool Applies(RowFormat format, List<(string Format, uint Version)> kept) =>
+        format.Table != RowKey.Answers || kept.Count == 0 || kept.Exists(version => version.Format == format.Name);
 
     private static bool IsInside(JsonNode? part, JsonNode outer) =>
         part is not null && (part == outer || IsInside(part.Parent, outer));

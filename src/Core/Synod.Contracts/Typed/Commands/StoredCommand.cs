@@ -15,9 +15,6 @@ internal sealed class StoredCommand<TState> : IWork
     /// <summary>The most characters of a request id.</summary>
     public const int RequestIdLengthMax = 256;
 
-    private const string Remedy =
-        " The command was carried out, by another version of the application. Declare UpgradeAnswers for the type.";
-
     private readonly StateJson _json;
     private readonly Type _type;
     private readonly Type _answerType;
@@ -47,7 +44,7 @@ internal sealed class StoredCommand<TState> : IWork
         var request = _requestId is null ? default(RowKey?) : new RowKey(RowKey.Answers, _requestId);
         if (request is not null && work.Find(request.Value) is { } kept)
         {
-            return AnswerIn(kept, machine.Schema);
+            return AnswerIn(kept, work);
         }
         var answer = ((ICommand<TState>)_json.Read(_bytes, _type)!).Run((TState)(object)machine.With(work));
         work.Close(); // Writing JSON runs lazy sequences, and their changes would be lost.
@@ -61,19 +58,21 @@ internal sealed class StoredCommand<TState> : IWork
     private static bool IsAsync(Type type) =>
         type.Namespace == "System.Threading.Tasks" || type.IsDefined(typeof(AsyncMethodBuilderAttribute), false);
 
+    private IAnswers AnswersIn(UnitOfWork work) =>
+        _json.HasContract ? new ContractAnswers(work, _answerType) : new InferredAnswers(work, _answerType);
+
     private Row RowOf(object? answer, UnitOfWork work)
     {
-        var own = _json.Stored.Verified(answer, _json.Write(answer, _answerType), _answerType);
         var note = AnswerNote.Of(_type, _bytes, _answerType, _json);
-        var written = new AnswerFormats(work.Schema, _json, _answerType).Downgrade(own, work.Rows, note.Versions);
+        var (written, enums) = AnswersIn(work).Write(answer, note);
         byte[] record = [0, 0, 0, 0, .. written, 0, .. note.ToBytes()];
         BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
-        return new Row(record, ChecksumWith(_json.Stored.EnumsOf(own, _answerType, 0)));
+        return new Row(record, enums is null ? 0 : ChecksumWith(enums));
     }
 
     /// <exception cref="RequestIdReusedException">The row belongs to another command.</exception>
     /// <exception cref="StateFormatException">The type of the answer has changed, and has no upgrade.</exception>
-    private object? AnswerIn(Row kept, StateSchema schema)
+    private object? AnswerIn(Row kept, UnitOfWork work)
     {
         var content = kept.Json[sizeof(uint)..];
         var end = Array.IndexOf(content, (byte)0);
@@ -85,17 +84,12 @@ internal sealed class StoredCommand<TState> : IWork
             throw new RequestIdReusedException(_requestId!, note is not null ? ""
                 : $" If {Name} has changed, another version of the application may have carried out this one.");
         }
-        var stored = end < 0 ? content : content[..end];
-        // Without a note the format is unknown, and an upgrade could convert the answer a second time.
-        var json = note is null
-            ? stored
-            : new AnswerFormats(schema, _json, _answerType).Upgrade(stored, note.Versions, What);
-        var (answer, enums, _) = _json.Stored.Read(new(json, 0), _answerType, [], What, Remedy, note);
-        // The checksum has the paths of the enums, so it says nothing after a rename.
-        return kept.Upgrades == 0 || !isIdentical || json != stored || kept.Upgrades == ChecksumWith(enums)
+        var (answer, enums) = AnswersIn(work).Read(end < 0 ? content : content[..end], note, What);
+        return kept.Upgrades == 0 || !isIdentical || enums is null || kept.Upgrades == ChecksumWith(enums)
             ? answer
             : throw new StateFormatException(
-                $"{_answerType.Name} cannot be read from {What}: an enum in it or in {Name} has changed.{Remedy}");
+                $"{_answerType.Name} cannot be read from {What}: an enum in it or in {Name} has changed."
+                + IAnswers.Remedy);
     }
 
     private uint ChecksumWith(List<StoredEnum> answer) =>

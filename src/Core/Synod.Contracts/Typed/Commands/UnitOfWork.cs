@@ -9,7 +9,9 @@ internal sealed class UnitOfWork
 {
     private readonly Rows _rows;
     private readonly TypedStateMachine _machine;
-    private readonly RowCodec _codec;
+
+    /// <summary>Null in a command.</summary>
+    private readonly RowCodec? _codec;
 
     /// <summary>Null in a read.</summary>
     private readonly HeldRows? _held;
@@ -18,8 +20,16 @@ internal sealed class UnitOfWork
     public UnitOfWork(Rows rows, TypedStateMachine machine, bool isReadOnly, bool notesAll = false)
     {
         (_rows, _machine) = (rows, machine);
-        _codec = new(rows, machine.Json, isReadOnly ? null : Depend);
-        _held = isReadOnly ? null : new(rows, machine.Json, machine.Schema, _codec, notesAll);
+        if (isReadOnly)
+        {
+            _codec = RowCodec.ForReading(rows, Json);
+        }
+        else
+        {
+            _held = Json.HasContract
+                ? new ContractRows(rows, Json, new(rows, Json), Depend)
+                : new InferredRows(rows, Json, Schema, new(rows, Json, Depend), notesAll);
+        }
     }
 
     /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>
@@ -72,8 +82,8 @@ internal sealed class UnitOfWork
         CheckOpen();
         var found = _held?.Has(key) is not null ? _held.ValueOf(key)
             : row is null ? null
-            : _held is null ? _codec.Read(key, row, format).Value
-            : _held.Load(key, format, _codec.Read(key, row, format));
+            : _held is null ? _codec!.ValueOf(key, row, format)
+            : _held.Load(key, format, row);
         value = found is null ? default : (T)found;
         return found is not null;
     }
@@ -82,7 +92,7 @@ internal sealed class UnitOfWork
     public T Assume<T>(RowKey key, T initial, RowFormat format)
     {
         var copy = _machine.Json.Read(_machine.Json.Write(initial, typeof(T)), typeof(T));
-        return (T)(_held is null ? copy : _held.Load(key, format, new(copy, [])))!;
+        return (T)(_held is null ? copy : _held.Hold(key, format, copy))!;
     }
 
     public void Set(RowKey key, object value, RowFormat format)
@@ -110,22 +120,26 @@ internal sealed class UnitOfWork
 
     /// <summary>Runs a command, and returns its answer and its changed rows; null for a removed one.</summary>
     /// <param name="work">A new unit. Another one can take its place, which then has the reads of the command.</param>
-    /// <param name="command">It can run three times if it reads properties of a newer version.</param>
+    /// <param name="command">Without the contract, it can run three times if it reads newer properties.</param>
     /// <exception cref="StateFormatException">A value does not survive JSON, or may be a copy.</exception>
     public static (object? Answer, List<(RowKey Key, Row? Row)> Changes) Run(
         ref UnitOfWork work, Func<UnitOfWork, object?> command)
     {
         var (machine, answer) = (work._machine, work.Run(command));
-        if (work._held!.LacksNotes)
+        if (work._held is ContractRows held)
+        {
+            return (answer, held.Changes());
+        }
+        if (work._held is InferredRows { LacksNotes: true })
         {
             work = new(work._rows, machine, isReadOnly: false, notesAll: true);
             answer = work.Run(command);
         }
-        return (answer, work._held!.Changes(rows =>
+        return (answer, ((InferredRows)work._held!).Changes(rows =>
         {
             var trial = new UnitOfWork(rows, machine, isReadOnly: false, notesAll: true);
             trial.Run(command);
-            return trial._held!;
+            return (InferredRows)trial._held!;
         }));
     }
 

@@ -17,7 +17,7 @@ internal sealed class DeclaredIndex
     public DeclaredIndex(RowFormat format, IndexKind kind, string[] properties, StateJson json)
     {
         (Format, _names, _json) = (format, properties, json);
-        Properties = Array.ConvertAll(properties, name => new IndexedProperty(format, name, json));
+        Properties = Array.ConvertAll(properties, name => IndexedProperty.Of(format, name, json));
         Definition = new(format.Table, kind, Array.ConvertAll(Properties, static property => property.Column));
         if (kind == IndexKind.Expiry && (Properties[0].Type != typeof(DateTimeOffset)
             || Definition.Columns[0].Absent != IndexValue.Null))
@@ -65,7 +65,7 @@ internal sealed class DeclaredIndex
     public IEnumerable<string> MisfitsIn(Rows rows)
     {
         var table = rows.Of(Format.Table);
-        if (ExistsIn(rows) && table.UpgradesMax <= Format.Version && OnlyRenamesFollow(table.UpgradesMin)
+        if (ExistsIn(rows) && table.UpgradesMax <= Format.Version && IsUnchangedSince(table.UpgradesMin)
             && !HasOtherShapes(rows))
         {
             _checked = null; // It would keep old rows in memory.
@@ -86,8 +86,13 @@ internal sealed class DeclaredIndex
         bool IsPresent((string Key, Row Row) entry) => ReferenceEquals(table.Find(entry.Key), entry.Row);
     }
 
+    /// <summary>Whether a misfit fits after this version has written it again.</summary>
+    public bool CanRewriteIn(Rows rows) => _json.HasContract
+        ? IsUnchangedSince((int)Format.WrittenVersionIn(rows))
+        : Format.WrittenVersionIn(rows) == Format.Version;
+
     /// <summary>Whether a member can write a misfit now. This version can, while it writes an older format.</summary>
-    public bool MayGetMisfits(Rows rows) => !OnlyRenamesFollow((int)Format.WrittenVersionIn(rows))
+    public bool MayGetMisfits(Rows rows) => !IsUnchangedSince((int)Format.WrittenVersionIn(rows))
         || InstanceShape.AllIn(rows).Any(each => each.Shape.Find(Format.Name) is { } shape && MayMisfit(shape));
 
     private bool Fits(string key, Row row, Rows rows)
@@ -97,7 +102,7 @@ internal sealed class DeclaredIndex
         {
             read = RowCodec.ForReading(rows, _json).Read(new(Format.Table, key), row, Format);
         }
-        catch (StateFormatException) when (HasCertainEntry(row, rows))
+        catch (StateFormatException) when (!_json.HasContract && HasCertainEntry(row, rows))
         {
             return true; // Only a request that reads this row gets the exception.
         }
@@ -109,15 +114,15 @@ internal sealed class DeclaredIndex
                 + "Add an upgrade that removes it.");
         }
         return Definition.ValuesOf(row)
-            == Definition.ValuesOf(new(_json.Stored.WriteWithNulls(read.Value, Format.Type), Format.Version));
+            == Definition.ValuesOf(new(_json.WriteWithNulls(read.Value, Format.Type), Format.Version));
     }
 
     /// <summary>Whether a row has the indexed properties in their present types, whatever its other ones are.</summary>
     private bool HasCertainEntry(Row row, Rows rows) =>
-        row.Upgrades <= Format.Version && OnlyRenamesFollow((int)row.Upgrades) && Definition.HasAllValuesIn(row)
+        row.Upgrades <= Format.Version && IsUnchangedSince((int)row.Upgrades) && Definition.HasAllValuesIn(row)
         && row.Stamp >= TableShape.StampedIn(rows, Format.Name).Min(static each => (ulong?)each.Stamp)
         && !TableShape.StoredIn(rows, Format.Name).Any(shape =>
-            OnlyRenamesFollow(shape.Upgrades.Length) && Array.Exists(Properties, each => each.HasOtherTypeIn(shape)));
+            IsUnchangedSince(shape.Upgrades.Length) && Array.Exists(Properties, each => each.HasOtherTypeIn(shape)));
 
     private bool HasOtherShapes(Rows rows)
     {
@@ -131,13 +136,13 @@ internal sealed class DeclaredIndex
     }
 
     private bool MayMisfit(TableShape other) =>
-        other.Upgrades.Length > Format.Version || !OnlyRenamesFollow(other.Upgrades.Length) || MayDifferIn(other);
+        other.Upgrades.Length > Format.Version || !IsUnchangedSince(other.Upgrades.Length) || MayDifferIn(other);
 
     private bool MayDifferIn(TableShape other) =>
-        OnlyRenamesFollow(other.Upgrades.Length) && Array.Exists(Properties, property => property.MayDifferIn(other));
+        IsUnchangedSince(other.Upgrades.Length) && Array.Exists(Properties, property => property.MayDifferIn(other));
 
-    private bool OnlyRenamesFollow(int version) =>
-        Format.Upgrades.Skip(version).All(static upgrade => RowUpgrade.ShapeOf(upgrade).From is not null);
+    private bool IsUnchangedSince(int version) =>
+        Array.TrueForAll(Properties, property => property.IsUnchangedSince(version));
 
     private StateFormatException Refusal(string misfit) => new(
         $"{Format.Name}[{misfit}] is stored with another {Definition.Properties} than this version reads, so its "

@@ -16,7 +16,8 @@ internal enum IndexKind
 /// <param name="Names">Its name in the JSON, by the format of the row. The last one also holds for later ones.</param>
 /// <param name="IsTime">Whether its texts are points in time.</param>
 /// <param name="Absent">The <see cref="IndexValue"/> of a row that lacks the property.</param>
-internal sealed record IndexColumn(string[] Names, bool IsTime, string Absent)
+/// <param name="IsInner">Whether its names are paths with dots. A null on the way gives null.</param>
+internal sealed record IndexColumn(string[] Names, bool IsTime, string Absent, bool IsInner = false)
 {
     public string NameIn(uint upgrades) => Names[Math.Min(upgrades, Names.Length - 1)];
 }
@@ -35,6 +36,12 @@ internal sealed record IndexDefinition(string Table, IndexKind Kind, IndexColumn
     [JsonIgnore]
     public string Properties => string.Join(", ", Columns.Select(static column => column.Names[^1]));
 
+    /// <summary>The format that a transaction or a snapshot needs for a row of <see cref="RowKey.Indexes"/>.</summary>
+    public static byte FormatOf(Row? definition) =>
+        definition is not null && ShapeJson.Read<IndexDefinition>(definition).Columns.Any(static each => each.IsInner)
+            ? RowStore.InnerIndexFormat
+            : RowStore.IndexFormat;
+
     public string EntryOf(string key, Row row) => ValuesOf(row) + key;
 
     public string KeyOf(string entry)
@@ -52,20 +59,38 @@ internal sealed record IndexDefinition(string Table, IndexKind Kind, IndexColumn
         var values = "";
         foreach (var column in Columns)
         {
-            values += ValueOf(row.Json, column.NameIn(row.Upgrades), column.IsTime) ?? column.Absent;
+            values += ValueOf(row, column) ?? column.Absent;
         }
         return values;
     }
 
     public bool HasAllValuesIn(Row row) =>
-        Array.TrueForAll(Columns, column => ValueOf(row.Json, column.NameIn(row.Upgrades), column.IsTime) is not null);
+        Array.TrueForAll(Columns, column => ValueOf(row, column) is not null);
 
-    private static string? ValueOf(byte[] json, string name, bool isTime)
+    /// <summary>Null if the row lacks the property.</summary>
+    private static string? ValueOf(Row row, IndexColumn column)
+    {
+        ReadOnlySpan<byte> json = row.Json;
+        var name = column.NameIn(row.Upgrades).AsSpan();
+        while (column.IsInner && name.IndexOf('.') is >= 0 and var dot)
+        {
+            json = PropertyIn(json, name[..dot]);
+            name = name[(dot + 1)..];
+            if (json.SequenceEqual("null"u8))
+            {
+                return IndexValue.Null;
+            }
+        }
+        json = PropertyIn(json, name);
+        return json.IsEmpty ? null : IndexValue.Of(json, column.IsTime);
+    }
+
+    private static ReadOnlySpan<byte> PropertyIn(ReadOnlySpan<byte> json, ReadOnlySpan<char> name)
     {
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         if (json is [] || !reader.Read() || reader.TokenType != JsonTokenType.StartObject)
         {
-            return null;
+            return [];
         }
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -75,9 +100,9 @@ internal sealed record IndexDefinition(string Table, IndexKind Kind, IndexColumn
             reader.Skip();
             if (isWanted)
             {
-                return IndexValue.Of(json.AsSpan(start..(int)reader.BytesConsumed), isTime);
+                return json[start..(int)reader.BytesConsumed];
             }
         }
-        return null;
+        return [];
     }
 }

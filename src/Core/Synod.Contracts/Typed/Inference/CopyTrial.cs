@@ -90,7 +90,7 @@ internal sealed class CopyTrial(KeptMembers command)
             .Distinct().Aggregate(state, static (rows, table) => rows.With(table, rows.TableOf(table).Emptied()));
         var absent = removed[true].ToLookup(static row => row.Key);
         return command.Read.Rows.Aggregate(rest, (rows, row) => rows.With(
-            row.Key, absent.Contains(row.Key) ? null : new Row(StoredJson.BytesOf(row.Json), row.Format.Version)));
+            row.Key, absent.Contains(row.Key) ? null : new Row(RowText.BytesOf(row.Json), row.Format.Version)));
     }
 
     /// <param name="Object">It may be a copy.</param>

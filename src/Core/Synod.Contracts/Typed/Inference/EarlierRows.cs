@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Synod.Contracts.Typed;
 
 /// <summary>Keeps the <see cref="ShadowedValues"/> of the releases up to 0.3.0 through one command.</summary>
-internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schema, RowCodec codec)
+internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schema, InferredCodec codec)
 {
     private readonly List<(RowKey Key, RowFormat Format)> _used = [];
     private bool _hasIgnoredValues;
@@ -62,7 +62,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
             if (written[i].FindAll(static each => each.IsShadowed) is [var first, ..] kept)
             {
                 kept.ForEach(value => RefuseIndexed(changed[i].Key, value));
-                changed[i] = changed[i] with { Json = StoredJson.BytesOf(first.Owner.Place.Root.Node) };
+                changed[i] = changed[i] with { Json = RowText.BytesOf(first.Owner.Place.Root.Node) };
                 if (kept.Exists(static each => ModelOf(each).IsCalculated))
                 {
                     codec.StoreOutline(changed[i].Format!);

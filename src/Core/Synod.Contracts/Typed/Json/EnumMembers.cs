@@ -11,17 +11,18 @@ internal sealed class EnumMembers
 
     private static readonly ConditionalWeakTable<Type, EnumMembers> s_known = [];
 
-    private readonly bool _isFlags;
     private readonly SortedDictionary<Int128, string[]> _all;
 
     private EnumMembers(Type type)
     {
-        _isFlags = type.IsDefined(typeof(FlagsAttribute), inherit: false);
+        IsFlags = type.IsDefined(typeof(FlagsAttribute), inherit: false);
         _all = new(Enum.GetValuesAsUnderlyingType(type).Cast<object>().Select(NumberOf).Zip(Enum.GetNames(type))
             .GroupBy(static member => member.First, static member => member.Second)
             .ToDictionary(static names => names.Key, static names => names.Order(StringComparer.Ordinal).ToArray()));
         Names = new(_all.Where(member => !PartsOf(member.Key).Skip(1).Any(_all.ContainsKey)).ToDictionary());
     }
+
+    public bool IsFlags { get; }
 
     /// <summary>It omits combinations of named flags, because a member such as <c>All</c> grows with them.</summary>
     public SortedDictionary<Int128, string[]> Names { get; }
@@ -34,7 +35,7 @@ internal sealed class EnumMembers
     public IEnumerable<Int128> PartsOf(Int128 value)
     {
         yield return value;
-        for (var rest = _isFlags ? unchecked((ulong)value) : 0; rest != 0; rest &= rest - 1)
+        for (var rest = IsFlags ? unchecked((ulong)value) : 0; rest != 0; rest &= rest - 1)
         {
             if ((rest & ~(rest - 1)) is var flag && flag != value)
             {

@@ -17,35 +17,51 @@ internal sealed partial class StateJson
     public const string TrimmedMembers = "It only looks for mistakes, and finds them in every run without trimming.";
 
     private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_known = [];
+    private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_knownWithContract = [];
 
     private readonly ConditionalWeakTable<Type, TypedId> _ids = [];
-    private readonly string _context;
-    private readonly JsonSerializerOptions _options;
+    private readonly ConditionalWeakTable<Type, PlainType> _plainTypes = [];
+    private readonly JsonSerializerContext _context;
 
-    private StateJson(JsonSerializerContext context)
+    private StateJson(JsonSerializerContext context, bool hasContract)
     {
-        _context = context.GetType().Name;
-        _options = new JsonSerializerOptions(context.Options)
+        _context = context;
+        HasContract = hasContract;
+        var types = JsonTypeInfoResolver.Combine(context, Basics.Default);
+        Options = new JsonSerializerOptions(context.Options)
         {
-            TypeInfoResolver = JsonTypeInfoResolver.Combine(context, Basics.Default).WithAddedModifier(Guard)
-                .WithAddedModifier(PropertyModel.AdjustSetters),
+            TypeInfoResolver = hasContract
+                ? types.WithAddedModifier(PlainData.Adjust).WithAddedModifier(Guard)
+                : types.WithAddedModifier(Guard).WithAddedModifier(PropertyModel.AdjustSetters),
             // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,
             Converters = { new ExactText() },
         };
-        Stored = new StoredJson(this, context, _options);
-        Shapes = new TypeShapes(context);
+        if (hasContract)
+        {
+            Options.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
+            Options.PropertyNameCaseInsensitive = false;
+            Options.MakeReadOnly();
+        }
+        Stored = new StoredJson(this, context, Options);
+        Shapes = new TypeShapes(context, this);
     }
 
     /// <summary>Knows no type of an application.</summary>
     public static JsonSerializerContext BasicContext => Basics.Default;
 
+    /// <summary>Whether it serves a <see cref="ContractState"/>.</summary>
+    public bool HasContract { get; }
+
+    public JsonSerializerOptions Options { get; }
+
     public StoredJson Stored { get; }
 
     public TypeShapes Shapes { get; }
 
-    public static StateJson Of(JsonSerializerContext context) => s_known.GetValue(context, static c => new(c));
+    public static StateJson Of(JsonSerializerContext context, bool hasContract) =>
+        (hasContract ? s_knownWithContract : s_known).GetValue(context, each => new(each, hasContract));
 
     /// <summary>The name of a field in the source, also if the compiler has generated the field.</summary>
     public static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest.Split('>')[0] : field.Name;
@@ -57,9 +73,21 @@ internal sealed partial class StateJson
     public static StateFormatException Unreadable(Type type, object what, string remedy, Exception cause) =>
         new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
 
-    public JsonTypeInfo ContractOf(Type type) => _options.TryGetTypeInfo(type, out var contract)
+    public JsonTypeInfo ContractOf(Type type) => Options.TryGetTypeInfo(type, out var contract)
         ? contract
-        : throw new StateFormatException($"Add [JsonSerializable(typeof({SourceNameOf(type)}))] to {_context}.");
+        : throw new StateFormatException(AdviceForUnlisted(type));
+
+    public string AdviceForUnlisted(Type type) =>
+        $"Add [JsonSerializable(typeof({SourceNameOf(type)}))] to {_context.GetType().Name}.";
+
+    /// <summary>The contract as the application has declared it; null if its context lacks the type.</summary>
+    public JsonTypeInfo? DeclarationOf(Type type) => _context.GetTypeInfo(type) ?? Basics.Default.GetTypeInfo(type);
+
+    public PlainType PlainTypeOf(Type type) => _plainTypes.GetOrAdd(type, static (each, self) => new(each, self), this);
+
+    /// <summary>The JSON of a value, without the omission of a null that would be read as another value.</summary>
+    public byte[] WriteWithNulls(object? value, Type type) =>
+        HasContract ? Write(value, type) : Stored.WriteWithNulls(value, type);
 
     /// <exception cref="StateFormatException">The type is no id.</exception>
     public TypedId IdOf(Type type) => _ids.GetOrAdd(type, static (each, self) => new(self.ContractOf(each)), this);
@@ -100,7 +128,7 @@ internal sealed partial class StateJson
         return JsonNode.DeepEquals(written, read) ? json : throw RoundTrip.Refusal(ContractOf(type), written, read);
     }
 
-    private static string SourceNameOf(Type type) => type.IsGenericType
+    public static string SourceNameOf(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(SourceNameOf))}>"
         : type.Name;
 
@@ -144,14 +172,14 @@ internal sealed partial class StateJson
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmedMembers)]
-    private static void RefuseUnstoredFields(JsonTypeInfo contract)
+    public static void RefuseUnstoredFields(JsonTypeInfo contract)
     {
         var isObject = contract.Kind == JsonTypeInfoKind.Object;
         for (var type = contract.Type; type is not null && (isObject || !IsOfRuntime(type)); type = type.BaseType)
         {
             foreach (var field in type.GetFields(DeclaredFields))
             {
-                if (!contract.Properties.Any(property => Stores(property, field)))
+                if (type != typeof(OpenRecord) && !contract.Properties.Any(property => Stores(property, field)))
                 {
                     throw new StateFormatException(
                         $"{contract.Type.Name}.{NameOf(field)} would not be stored: make it a public property.");
@@ -192,7 +220,7 @@ internal sealed partial class StateJson
     private static bool IsFunction(Type comparer) =>
         comparer.Name is "ComparisonComparer`1" or "DelegateEqualityComparer`1";
 
-    private static bool IsOfRuntime(Type type) => type.IsArray || type.Namespace?.Split('.')[0] == nameof(System);
+    public static bool IsOfRuntime(Type type) => type.IsArray || type.Namespace?.Split('.')[0] == nameof(System);
 
     /// <summary>The usual converter writes U+FFFD for half a surrogate pair, so different keys become equal.</summary>
     private sealed class ExactText : JsonConverter<string>
@@ -228,5 +256,6 @@ internal sealed partial class StateJson
     [JsonSerializable(typeof(double))]
     [JsonSerializable(typeof(decimal))]
     [JsonSerializable(typeof(string))]
+    [JsonSerializable(typeof(OrderedDictionary<string, JsonElement>))]
     private sealed partial class Basics : JsonSerializerContext;
 }

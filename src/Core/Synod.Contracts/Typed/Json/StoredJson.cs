@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -66,7 +65,7 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
                 NarrowedTypes.Check(place);
                 isChanged |= ChangedProperties.Adapt(place, writers, unknown);
             }
-            json = isChanged || unknown is not null ? BytesOf(upgraded.Node) : row.Json;
+            json = isChanged || unknown is not null ? RowText.BytesOf(upgraded.Node) : row.Json;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
         {
@@ -91,8 +90,6 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
                 .OfType<UnknownMembers>().Where(taken => taken.RenameProblem(writers) is null),
         ];
     }
-
-    public static byte[] BytesOf(JsonNode? node) => Encoding.UTF8.GetBytes(node?.ToJsonString() ?? "null");
 
     public JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = options.MaxDepth });
 

@@ -14,6 +14,9 @@ internal sealed class RowStore
     /// <summary>The version of transactions with ranges or a new index, and of snapshots with an index.</summary>
     public const byte IndexFormat = 2;
 
+    /// <summary>The same with an index on an inner property, for which 0.4.0 would derive other entries.</summary>
+    public const byte InnerIndexFormat = 3;
+
     /// <summary>The bytes of remembered answers, each with <see cref="AnswerOverheadBytes"/>.</summary>
     public const int AnswersBytesMax = 32 << 20;
 
@@ -48,7 +51,7 @@ internal sealed class RowStore
     /// <returns>Whether the transaction is committed.</returns>
     public bool Apply(Transaction next, ChangeLog log)
     {
-        HasSeenIndexFormat |= next.Format == IndexFormat;
+        HasSeenIndexFormat |= next.Format >= IndexFormat;
         var mustYield = next.Writer != _priority.Writer && next.Conflicts < _priority.Conflicts;
         var holds = next.HoldsIn(Rows);
         if (mustYield)

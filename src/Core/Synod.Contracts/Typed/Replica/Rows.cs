@@ -22,6 +22,12 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
     /// <summary>Each <see cref="TableShape"/> in which a row was ever written.</summary>
     public const string Shapes = "$shapes";
 
+    /// <summary>The <see cref="Catalog"/> of each table of a <see cref="ContractState"/>.</summary>
+    public const string Catalogs = "$catalogs";
+
+    /// <summary>The <see cref="Catalog.Formats"/>.</summary>
+    public const string Layouts = "$layouts";
+
     /// <summary>The <see cref="InstanceShape"/> of each member.</summary>
     public const string Instances = "$instances";
 

@@ -25,9 +25,9 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
     public List<(RowKey Key, Row? Row)> Writes { get; } = [];
 
     /// <summary>A transaction has the first format unless the release 0.2.0 would apply it differently.</summary>
-    public byte Format => Spans.Count > 0 || Writes.Exists(static write => write.Key.Table == RowKey.Indexes)
-        ? RowStore.IndexFormat
-        : RowStore.FirstFormat;
+    public byte Format => Writes.Exists(IsOfIndex)
+        ? Writes.Where(IsOfIndex).Max(static write => IndexDefinition.FormatOf(write.Row))
+        : Spans.Count > 0 ? RowStore.IndexFormat : RowStore.FirstFormat;
 
     /// <exception cref="FormatException">Skipping them would lose a change, so the replica stops.</exception>
     public static Transaction Read(ReadOnlySpan<byte> bytes)
@@ -43,7 +43,7 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
         {
             read.Writes.Add((RowKey.Read(ref reader), reader.Flag() ? Row.Read(ref reader) : null));
         }
-        for (var count = format == RowStore.IndexFormat ? reader.U32() : 0; count > 0 && !reader.IsBad; count--)
+        for (var count = format >= RowStore.IndexFormat ? reader.U32() : 0; count > 0 && !reader.IsBad; count--)
         {
             read.Spans.Add((RowSpan.Read(ref reader), new(unchecked((int)reader.U32()), reader.U64())));
         }
@@ -83,7 +83,7 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
             into.U8(row is null ? (byte)0 : (byte)1);
             row?.Write(into);
         }
-        if (Format == RowStore.IndexFormat)
+        if (Format >= RowStore.IndexFormat)
         {
             into.U32((uint)Spans.Count);
             foreach (var (span, summary) in Spans)
@@ -95,6 +95,8 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
         }
         return into.Span.ToArray();
     }
+
+    private static bool IsOfIndex((RowKey Key, Row? Row) write) => write.Key.Table == RowKey.Indexes;
 }
 
 /// <summary>The outcome of a <see cref="Transaction"/>.</summary>

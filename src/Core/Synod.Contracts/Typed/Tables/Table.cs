@@ -75,7 +75,9 @@ public sealed class Table<T> : IReadOnlyDictionary<string, T>, IDeclaration
     }
 
     /// <summary>An index. Return it from a property of the state, so that the cluster builds it at the start.</summary>
-    /// <param name="property">The <c>nameof</c> a property of the rows.</param>
+    /// <param name="property">
+    /// The <c>nameof</c> a property of the rows. A <see cref="ContractState"/> also takes <c>"Address.City"</c>.
+    /// </param>
     /// <param name="further">Properties that order the rows with equal values in the earlier ones.</param>
     public TableIndex<T> Index(string property, params string[] further) =>
         new(_work, _format, IndexKind.Plain, [property, .. further]);
@@ -124,4 +126,7 @@ public sealed class Cell<T> : IDeclaration
         get => _work.TryGet<T>(_key, _format, out var value) ? value : _work.Assume(_key, _initial, _format);
         set => _work.Set(_key, value, _format);
     }
+
+    /// <summary>Removes the stored value, so that the cell has its initial one.</summary>
+    public void Reset() => _work.Remove(_key);
 }

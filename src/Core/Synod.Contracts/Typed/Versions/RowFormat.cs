@@ -44,15 +44,25 @@ internal sealed record RowFormat(string Table, string? Part, Type Type, Func<Jso
     public uint AgreedVersionIn(Rows rows) =>
         rows.Find(new(RowKey.Formats, Name)) is { } agreed ? (uint)ShapeJson.ReadNumber(agreed) : 0;
 
+    /// <summary>The upgrades for a command. A removal that a member lacks only hides its value.</summary>
+    public Func<JsonNode, JsonNode>[] UpgradesIn(Rows rows)
+    {
+        var written = WrittenVersionIn(rows);
+        return written == Version ? Upgrades : [.. Upgrades.Select(Suspended)];
+
+        Func<JsonNode, JsonNode> Suspended(Func<JsonNode, JsonNode> upgrade, int version) =>
+            version >= written && upgrade.Target is PropertyRemoval removal ? removal.Hide : upgrade;
+    }
+
     public JsonNode Downgrade(JsonNode value, uint version) => Upgrades.Skip((int)version).Reverse()
         .Aggregate(value, static (node, upgrade) => RowUpgrade.DowngradeOf(upgrade)!(node));
 
     public JsonNode Upgrade(JsonNode value, uint version) =>
         Upgrades.Skip((int)version).Aggregate(value, static (node, upgrade) => upgrade(node));
 
-    public static StateFormatException NeedsNewVersion(object what) => new(
+    public static StateFormatException NeedsNewVersion(object what, Exception? cause = null) => new(
         $"{what} does not survive the downgrade to the format that the other instances have. It can be stored when "
-        + "all members of the cluster run this version of the application.");
+        + "all members of the cluster run this version of the application.", cause);
 }
 
 /// <summary>Declares the upgrades of the answers that are kept for request ids.</summary>

@@ -8,7 +8,7 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 public static class RowUpgrade
 {
-    /// <summary>An upgrade with the way back.</summary>
+    /// <summary>Converts whole rows, with the way back.</summary>
     /// <param name="upgrade">Converts a stored value to the new format.</param>
     /// <param name="downgrade">
     /// Converts it to the old format. A command fails if the upgrade does not give the same value again.
@@ -17,50 +17,60 @@ public static class RowUpgrade
     {
         ArgumentNullException.ThrowIfNull(upgrade);
         ArgumentNullException.ThrowIfNull(downgrade);
-        return new Reversible(upgrade, downgrade, new(IsTwoWay: true)).Upgrade;
+        return new RowConversion(upgrade, downgrade).Upgrade;
     }
 
-    /// <summary>Renames a property of the row itself. Its indexes cover the rows of both formats.</summary>
-    /// <param name="from">The old name in the JSON.</param>
+    /// <summary>Renames a property. Its indexes cover the rows of both formats.</summary>
+    /// <param name="from">
+    /// The old name in the JSON. A <see cref="ContractState"/> also takes a path, such as <c>Lines[].Price</c>.
+    /// </param>
     /// <param name="to">The new name in the JSON.</param>
     public static Func<JsonNode, JsonNode> Rename(string from, string to)
     {
         ArgumentException.ThrowIfNullOrEmpty(from);
         ArgumentException.ThrowIfNullOrEmpty(to);
-        return new Reversible(row => Move(row, from, to), row => Move(row, to, from), new(true, from, to)).Upgrade;
+        return new PropertyRename(from, to).Upgrade;
     }
+
+    /// <summary>Removes a property. Its values stay for the older instances until all members have this.</summary>
+    /// <param name="path">Its name in the JSON, or a path such as <c>Address.Fax</c> or <c>Lines[].Note</c>.</param>
+    /// <param name="standIn">What the older instances read in new objects, if the property has no default.</param>
+    public static Func<JsonNode, JsonNode> Remove(string path, JsonNode? standIn = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        return new PropertyRemoval(path, standIn).Upgrade;
+    }
+
+    /// <summary>Converts the value of a property, with the way back. The functions also get a null.</summary>
+    /// <param name="path">Its name in the JSON, or a path such as <c>Lines[].Price</c>.</param>
+    /// <param name="upgrade">Converts a stored value to the new format.</param>
+    /// <param name="downgrade">
+    /// Converts it to the old format. A command fails if the upgrade does not give the same value again.
+    /// </param>
+    public static Func<JsonNode, JsonNode> Convert(
+        string path, Func<JsonNode?, JsonNode?> upgrade, Func<JsonNode?, JsonNode?> downgrade)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        ArgumentNullException.ThrowIfNull(upgrade);
+        ArgumentNullException.ThrowIfNull(downgrade);
+        return new PropertyConversion(path, upgrade, downgrade).Upgrade;
+    }
+
+    /// <summary>The call that converts the value at a path.</summary>
+    internal static string ConverterOf(string path) => path switch
+    {
+        RowPath.Root => "RowUpgrade.TwoWay(...)",
+        _ when RowPath.NameOf(path) is null => ConverterOf(RowPath.ParentOf(path)),
+        _ => $"RowUpgrade.Convert(\"{RowPath.Shown(path)}\", ...)",
+    };
 
     /// <summary>The method that renames a property of the object with this path.</summary>
     internal static string RenamerIn(string path) => $"RowUpgrade.{(path == "$" ? nameof(Rename) : nameof(TwoWay))}";
 
     /// <summary>Null for a plain function.</summary>
     internal static Func<JsonNode, JsonNode>? DowngradeOf(Func<JsonNode, JsonNode> upgrade) =>
-        (upgrade.Target as Reversible)?.Downgrade;
+        upgrade.Target is TwoWayUpgrade twoWay ? twoWay.Downgrade : null;
 
     internal static UpgradeShape ShapeOf(Func<JsonNode, JsonNode> upgrade) =>
-        (upgrade.Target as Reversible)?.Shape ?? new(IsTwoWay: false);
-
-    private static JsonObject Move(JsonNode row, string from, string to)
-    {
-        if (row is not JsonObject members || members.ContainsKey(to))
-        {
-            throw new StateFormatException(
-                $"{from} cannot be renamed to {to} in a value that is no object, or already has {to}. "
-                + "The old name is the first argument of Rename.");
-        }
-        if (members.IndexOf(from) is >= 0 and var at)
-        {
-            var value = members[at];
-            members.RemoveAt(at);
-            members.Insert(at, to, value);
-        }
-        return members;
-    }
-
-    /// <summary>An upgrade is a delegate in the released API, so its target carries the rest.</summary>
-    private sealed record Reversible(
-        Func<JsonNode, JsonNode> Forward, Func<JsonNode, JsonNode> Downgrade, UpgradeShape Shape)
-    {
-        public JsonNode Upgrade(JsonNode row) => Forward(row);
-    }
+        (upgrade.Target as TwoWayUpgrade)?.Shape ?? new(IsTwoWay: false);
 }

@@ -11,8 +11,10 @@ namespace Synod.Contracts.Typed;
 /// <param name="Indexes">The names of its indexes. An index exists while a member names it.</param>
 /// <param name="BytesMax">Its limit for <see cref="Rows.Bytes"/>.</param>
 /// <param name="Definitions">Its indexes, for <see cref="PreparedIndexes"/>. A row of 0.3.0 has none.</param>
+/// <param name="IsRefused">Whether the <see cref="Admission"/> has refused it, so that it uses no row.</param>
 internal sealed record InstanceShape(
-    TableShape[] Tables, string[] Indexes, long BytesMax, IndexDefinition[]? Definitions = null)
+    TableShape[] Tables, string[] Indexes, long BytesMax, IndexDefinition[]? Definitions = null,
+    bool IsRefused = false)
 {
     public static IEnumerable<(string Member, InstanceShape Shape)> AllIn(Rows rows) => rows.Of(RowKey.Instances)
         .Between(null, null).Select(static entry => (entry.Key, ShapeJson.Read<InstanceShape>(entry.Row)));
@@ -22,6 +24,7 @@ internal sealed record InstanceShape(
 
 /// <summary>The JSON of Synod's own rows. The names of the properties are stored.</summary>
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSerializable(typeof(Catalog))]
 [JsonSerializable(typeof(IndexDefinition))]
 [JsonSerializable(typeof(InstanceShape))]
 [JsonSerializable(typeof(TableShape[]))]

@@ -41,11 +41,16 @@ public sealed class StateShape
     /// <summary>
     /// What one of the two versions could write, and the other could not read. Each line names table and property. It
     /// is empty if they can run side by side. It sees declarations, but not the code in accessors, constructors,
-    /// converters and <see cref="RowUpgrade.TwoWay"/>.
+    /// converters and <see cref="RowUpgrade.TwoWay"/>. For a <see cref="ContractState"/>, it lists why a cluster that
+    /// runs the other version would refuse this one.
     /// </summary>
     public IReadOnlyList<string> ConflictsWith(StateShape other)
     {
         ArgumentNullException.ThrowIfNull(other);
+        if (Array.Exists(_tables, static table => table.HasContract))
+        {
+            return [.. Admission.ProblemsBeside(_tables, other._tables), .. RenamedTables(other)];
+        }
         var doubts =
             from own in _tables
             join same in other._tables on own.Name equals same.Name
@@ -81,17 +86,17 @@ public sealed class StateShape
     private StateShape WithoutNewMembers(StateShape other) => new(Array.ConvertAll(
         _tables, own => own.WithoutNewMembers(Array.Find(other._tables, same => same.Name == own.Name) ?? own)));
 
-    private List<string> Compare(StateShape other)
-    {
-        return
-        [
-            .. _tables.Join(other._tables, NameOf, NameOf, static (one, same) => one.ConflictsWith(same))
-                .SelectMany(static conflicts => conflicts),
-            .. from own in _tables.Select(NameOf).Except(other._tables.Select(NameOf))
-               from lacked in other._tables.Select(NameOf).Except(_tables.Select(NameOf))
-               select $"one version has the table {own}, and the other {lacked}; a renamed table would be empty",
-        ];
+    private static string NameOf(TableShape table) => table.Name;
 
-        static string NameOf(TableShape table) => table.Name;
-    }
+    private List<string> Compare(StateShape other) =>
+    [
+        .. _tables.Join(other._tables, NameOf, NameOf, static (one, same) => one.ConflictsWith(same))
+            .SelectMany(static conflicts => conflicts),
+        .. RenamedTables(other),
+    ];
+
+    private IEnumerable<string> RenamedTables(StateShape other) =>
+        from own in _tables.Select(NameOf).Except(other._tables.Select(NameOf))
+        from lacked in other._tables.Select(NameOf).Except(_tables.Select(NameOf))
+        select $"one version has the table {own}, and the other {lacked}; a renamed table would be empty";
 }

@@ -3,12 +3,6 @@ using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>What other versions can know of an upgrade.</summary>
-/// <param name="IsTwoWay">Whether it has a downgrade.</param>
-/// <param name="From">The old name, if it is a <see cref="RowUpgrade.Rename"/>.</param>
-/// <param name="To">The new name.</param>
-internal sealed record UpgradeShape(bool IsTwoWay = false, string? From = null, string? To = null);
-
 /// <summary>A <see cref="RowFormat"/> as data, which other versions of the application can read.</summary>
 /// <remarks>The key is a <see cref="TypedId.Kind"/>, or null for plain texts.</remarks>
 internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueShape[] Values, string? Key = null)
@@ -17,7 +11,25 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
     [JsonIgnore]
     public bool HasRoles => Values is [{ Role: not PropertyRole.Unknown }, ..];
 
-    private string KeyKind => Key ?? nameof(String);
+    public bool HasContract { get; init; }
+
+    /// <summary>With the contract: the paths in its indexes.</summary>
+    public string[]? Indexed { get; init; }
+
+    /// <summary>With the contract: the paths in its unique indexes.</summary>
+    public string[]? Unique { get; init; }
+
+    internal int Version => Upgrades.Length;
+
+    internal uint Checksum => Crc32C.Of(ShapeJson.RowOf(Values).Json);
+
+    internal string KeyKind => Key ?? nameof(String);
+
+    internal bool IsOfAnswers => Name.StartsWith(RowKey.Answers, StringComparison.Ordinal);
+
+    /// <summary>Null unless it describes a cell.</summary>
+    internal string? CellName =>
+        Name.StartsWith(RowKey.Cells, StringComparison.Ordinal) ? Name[(RowKey.Cells.Length + 1)..] : null;
 
     public static TableShape Of(RowFormat format, StateJson json) => new(
         format.Name, Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf), json.Shapes.Of(format.Type),

@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Synod.Contracts.Typed;
 
 /// <summary>Describes the types of a context. It asks the context, because the options refuse some types.</summary>
-internal sealed class TypeShapes(JsonSerializerContext context)
+internal sealed class TypeShapes(JsonSerializerContext context, StateJson json)
 {
     /// <summary>Types that contain each other can have very many paths.</summary>
     public const int PathsMax = 1024;
@@ -49,35 +49,37 @@ internal sealed class TypeShapes(JsonSerializerContext context)
 
     private static uint ChecksumOf(IEnumerable<ValueShape> values) => Crc32C.Of(ShapeJson.RowOf(values.ToArray()).Json);
 
-    private static string? DetailOf(JsonTypeInfo? contract, JsonNumberHandling numbers) => contract switch
+    public static string DetailOfRecursion(int depth) => FormattableString.Invariant($"the type at depth {depth}");
+
+    public static string? DetailOf(JsonTypeInfo? contract, JsonNumberHandling numbers) => contract switch
     {
         { Kind: JsonTypeInfoKind.Enumerable } => OrderOf(contract.Type),
         { KeyType: { IsEnum: true } key } => ValueShape.EnumKeys + string.Join(", ", Enum.GetNames(key)),
         { KeyType: { } key } => key.Namespace == nameof(System) ? ValueShape.PlainKeys + key.Name : "converted keys",
         { Kind: JsonTypeInfoKind.Object } when contract.Options.ReferenceHandler == ReferenceHandler.Preserve =>
             ValueShape.WithReferences,
-        { PolymorphismOptions: { } subtypes } => $"subtypes in {subtypes.TypeDiscriminatorPropertyName}",
+        { PolymorphismOptions: { } subtypes } => ValueShape.SubtypesIn + subtypes.TypeDiscriminatorPropertyName,
         not null when IndexedProperty.IsNumber(contract.Type) && numbers.HasFlag(JsonNumberHandling.WriteAsString) =>
             "in quotes",
         _ => null,
     };
 
-    private static string[] MembersOf(Type type) =>
+    public static string[] MembersOf(Type type) =>
     [
         .. EnumMembers.Of(type).Names.Select(static member => string.Create(
             CultureInfo.InvariantCulture, $"{member.Key}={string.Join(EnumMembers.Separator, member.Value)}")),
     ];
 
-    private static string KindOf(JsonTypeInfo contract) => contract switch
+    public static string KindOf(JsonTypeInfo contract) => contract switch
     {
-        _ when !JsonPlace.IsBuiltIn(contract.Converter) => "converted",
+        _ when !JsonPlace.IsBuiltIn(contract.Converter) => ValueShape.Converted,
         { Kind: JsonTypeInfoKind.Object } => ValueShape.Object,
         { Kind: JsonTypeInfoKind.Enumerable } => ValueShape.List,
-        { Kind: JsonTypeInfoKind.Dictionary } => "dictionary",
+        { Kind: JsonTypeInfoKind.Dictionary } => ValueShape.Map,
         { Type.IsEnum: true } => Enum.GetValuesAsUnderlyingType(contract.Type) is { Length: > 0 } numbers
             && JsonSerializer.Serialize(Enum.ToObject(contract.Type, numbers.GetValue(0)!), contract) is ['"', ..]
                 ? ValueShape.TextEnum
-                : "enum",
+                : ValueShape.NumberEnum,
         _ => contract.Type.Name,
     };
 
@@ -85,6 +87,11 @@ internal sealed class TypeShapes(JsonSerializerContext context)
 
     private Described Walk(Type type)
     {
+        if (json.HasContract)
+        {
+            var plain = json.PlainTypeOf(type);
+            return new(plain.Values, plain.Checksum, plain.Checksum, SkipsProperties: false);
+        }
         List<ValueShape> values = [];
         Add(values, new("$", PropertyRole.Stored, context.Options.NumberHandling, []), type, null);
         return new([.. values], ChecksumOf(values), ChecksumOf(OutlineOf(values)), Skips(type, []));
@@ -111,14 +118,14 @@ internal sealed class TypeShapes(JsonSerializerContext context)
         var plain = Nullable.GetUnderlyingType(type) ?? type;
         var isConverted = !JsonPlace.IsBuiltIn(model?.Property.CustomConverter);
         var contract = isConverted ? null : context.GetTypeInfo(plain);
-        var kind = isConverted ? "converted"
+        var kind = isConverted ? ValueShape.Converted
             : plain.IsEnum && model?.Property.CustomConverter is not null ? ValueShape.TextEnum
             : contract is null ? plain.Name
             : KindOf(contract);
         var depth = Array.IndexOf(at.Outer, plain);
         var detail = model is { Role: PropertyRole.GetOnly, Absent.Json: { } constant }
             ? FormattableString.Invariant($"a constant with the checksum {Crc32C.Of(constant):x8}")
-            : depth < 0 ? DetailOf(contract, at.Numbers) : FormattableString.Invariant($"the type at depth {depth}");
+            : depth < 0 ? DetailOf(contract, at.Numbers) : DetailOfRecursion(depth);
         all.Add(new(
             at.Path, plain == type ? kind : kind + "?", model?.IsRequired == true,
             plain.IsEnum ? MembersOf(plain) : null, at.Role, model?.Absent.Kind ?? Absence.Zero,

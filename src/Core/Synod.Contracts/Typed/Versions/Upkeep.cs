@@ -19,41 +19,8 @@ internal static class Upkeep
     /// <summary>A step takes no further row after this many bytes, so that it fits into a transaction.</summary>
     private const int BytesMax = TransactionBuilder.WritesBytesMax / 4;
 
-    /// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
-    /// <param name="members">The members.</param>
-    /// <param name="bytesMax">The memory that this member gives the state.</param>
-    public static Step Register(UpkeepMembers members, long bytesMax) => new(nameof(Register), work =>
-    {
-        var (schema, rows) = (work.Schema, work.Rows);
-        var indexes = Array.ConvertAll(schema.Indexes, static index => index.Definition);
-        var own = new InstanceShape(schema.Tables, [.. indexes.Select(static index => index.Name)], bytesMax, indexes);
-        DescribeEarlierRows(work);
-        work.Scan(new(RowKey.Instances));
-        PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own));
-        var all = InstanceShape.AllIn(rows).Where(each => each.Member != members.Self).ToList();
-        foreach (var (member, _) in all.Where(each => members.HasLeft(each.Member)))
-        {
-            work.Put(new(RowKey.Instances, member), null);
-            PutIfChanged(work, new(RowKey.Clocks, member), null);
-        }
-        all = [.. all.Where(each => !members.HasLeft(each.Member)), (members.Self, own)];
-        foreach (var name in rows.Of(RowKey.Indexes).Keys.Except(all.SelectMany(static each => each.Shape.Indexes)))
-        {
-            work.Put(new(RowKey.Indexes, name), null);
-        }
-        // A member without a row can have any version.
-        if (!members.All.Except(all.Select(static each => each.Member)).Any())
-        {
-            foreach (var format in schema.Formats)
-            {
-                var known = all.Min(each => each.Shape.Find(format.Name)?.Upgrades.Length ?? 0);
-                if (known > format.AgreedVersionIn(rows))
-                {
-                    work.Put(new(RowKey.Formats, format.Name), ShapeJson.RowOfNumber(known));
-                }
-            }
-        }
-    });
+    /// <inheritdoc cref="Registration"/>
+    public static Step Register(UpkeepMembers members, long bytesMax) => new Registration(members, bytesMax).Step;
 
     /// <summary>Converts the misfits of an index if the own format may be written, and then builds the index.</summary>
     /// <remarks>It must follow <see cref="Register"/>. Otherwise another member would drop the index.</remarks>
@@ -61,7 +28,7 @@ internal static class Upkeep
     {
         var (format, misfits) = (index.Format, index.MisfitsIn(work.Rows).Take(RowsMax).ToList());
         var bytes = 0;
-        foreach (var key in format.WrittenVersionIn(work.Rows) == format.Version ? misfits : [])
+        foreach (var key in index.CanRewriteIn(work.Rows) ? misfits : [])
         {
             var place = new RowKey(format.Table, key);
             if (bytes < BytesMax && work.TryGet<object>(place, format, out var value))
@@ -108,35 +75,8 @@ internal static class Upkeep
         }
     });
 
-    /// <summary>
-    /// The releases up to 0.3.0 have not stored the roles of properties. The first later instance stores its own, so
-    /// that the rows are protected from the next version even if no command writes their table.
-    /// </summary>
-    private static void DescribeEarlierRows(UnitOfWork work)
-    {
-        foreach (var format in work.Schema.Formats)
-        {
-            var table = work.Rows.Of(format.Table);
-            var hasRows = format.Part is null ? table.Count > 0 : table.Find(format.Part) is not null;
-            if (hasRows && TableHistory.Of(work.Rows, format, work.Json).DescribedSince is null)
-            {
-                var key = TableShape.KeyOf(format, work.Json);
-                work.Reads.Add(key); // A command can store it meanwhile, and its revision must then stay.
-                work.Put(key, ShapeJson.RowOf(TableShape.Of(format, work.Json)));
-            }
-        }
-    }
-
     private static long TimeOf(string member, Rows rows) =>
         rows.Find(new(RowKey.Clocks, member)) is { } report ? ShapeJson.ReadNumber(report) : 0;
-
-    private static void PutIfChanged(UnitOfWork work, RowKey key, Row? row)
-    {
-        if (!(work.Rows.Find(key)?.Json).AsSpan().SequenceEqual(row?.Json))
-        {
-            work.Put(key, row);
-        }
-    }
 
     public sealed class Step(string name, Action<UnitOfWork> run) : IWork
     {

@@ -21,6 +21,9 @@ internal sealed record ValueShape(
 {
     public const string Object = "object";
     public const string List = "list";
+    public const string Map = "dictionary";
+    public const string Converted = "converted";
+    public const string NumberEnum = "enum";
     public const string Subtype = "subtype";
     public const string TextEnum = "enum as text";
 
@@ -32,6 +35,39 @@ internal sealed record ValueShape(
 
     /// <summary>Precedes the names of an enum in the detail of a dictionary with such keys.</summary>
     public const string EnumKeys = "keys ";
+
+    /// <summary>Precedes the name of the discriminator in the detail of an object.</summary>
+    public const string SubtypesIn = "subtypes in ";
+
+    /// <summary>The JSON that an object without it reads. This and the next ones exist with the contract.</summary>
+    public string? Default { get; init; }
+
+    /// <summary>Whether no declaration states its default, so that new objects can get another value.</summary>
+    public bool MayHaveInitializer { get; init; }
+
+    public bool IsNeverNull { get; init; }
+
+    /// <summary>Whether its object is an <see cref="OpenRecord"/>.</summary>
+    public bool IsOpen { get; init; }
+
+    public bool IsAbstract { get; init; }
+
+    public bool IsFlags { get; init; }
+
+    /// <summary>The members of an enum that is stored as text, also in the keys of a dictionary.</summary>
+    public string[]? Texts { get; init; }
+
+    /// <summary>For a type inside itself, the path of the outer one.</summary>
+    public string? SameAs { get; init; }
+
+    /// <summary>The type without its mark for null.</summary>
+    internal string Kind => Type.TrimEnd('?');
+
+    internal string? Discriminator =>
+        Detail?.StartsWith(SubtypesIn, StringComparison.Ordinal) == true ? Detail[SubtypesIn.Length..] : null;
+
+    internal bool HasEnumKeys => Detail?.StartsWith(EnumKeys, StringComparison.Ordinal) == true
+        && !Detail.StartsWith(PlainKeys, StringComparison.Ordinal);
 
     [JsonIgnore]
     public bool IsStored => Role == PropertyRole.Stored || (Role == PropertyRole.Unknown && IsRequired);
@@ -124,7 +160,7 @@ internal sealed record ValueShape(
         && (Members ?? []).Select(PartsOf).Zip((other.Members ?? []).Select(PartsOf))
             .All(static pair => pair.First.All(pair.Second.Contains) || pair.Second.All(pair.First.Contains));
 
-    private string Describe() =>
+    public string Describe() =>
         Type + (Members is null ? "" : $" {{{string.Join(", ", Members)}}}") + (Detail is null ? "" : $" ({Detail})");
 
     private string? DescribeRole() => Role switch

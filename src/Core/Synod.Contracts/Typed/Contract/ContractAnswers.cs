@@ -1,0 +1,98 @@
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// Keeps the answers of a <see cref="ContractState"/>. A part whose type a table or <see cref="AnswerUpgrades"/>
+/// declares is written and read like a row of that.
+/// </summary>
+internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
+{
+    private readonly StateJson _json = work.Json;
+    private readonly PlainType _own = work.Json.PlainTypeOf(type);
+    private readonly ContractCodec _codec = new(work.Rows, work.Json);
+    private readonly AnswerFormats _formats = new(work.Schema, work.Json, type);
+
+    public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
+    {
+        var what = $"The answer {type.Name}";
+        var own = _json.Write(answer, type);
+        if (_own.HasConverters)
+        {
+            _json.Verified(own, type);
+        }
+        if (_own.Layout.FirstMismatchIn(own) is { } mismatch)
+        {
+            throw new StateFormatException($"{what} cannot be stored, because {mismatch}.");
+        }
+        var written = _formats.Convert(own, [], (format, part) =>
+        {
+            var row = _codec.Write(what, format, RowText.BytesOf(part));
+            if (!note.Versions.Contains((format.Name, row.Upgrades)))
+            {
+                note.Versions.Add((format.Name, row.Upgrades));
+            }
+            return RowText.Parse(row.Json);
+        });
+        return (written, EnumsOf(written));
+    }
+
+    public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
+    {
+        // Without a note the format is unknown, and an upgrade could convert the answer a second time.
+        var node = RowText.Parse(note is null ? stored : Upgraded(stored, note, what));
+        foreach (var each in _own.Layout.ObjectsIn(node))
+        {
+            RefuseUndeclaredChange(each, note, what);
+            foreach (var name in each.Layout.Shape.IsOpen ? [] : each.UnknownNames)
+            {
+                each.Members.Remove(name);
+            }
+        }
+        _own.Layout.Complete(node);
+        var bytes = RowText.BytesOf(node);
+        return _own.Layout.FirstMismatchIn(bytes) is { } mismatch
+            ? throw Refusal(what, mismatch.ToString())
+            : (_json.Read(bytes, type, what, IAnswers.Remedy), EnumsOf(stored));
+    }
+
+    private byte[] Upgraded(byte[] stored, AnswerNote note, string what)
+    {
+        _formats.RefuseNewer(note.Versions, what);
+        var unused = note.Versions.ToList();
+        var upgraded = _formats.Convert(stored, note.Versions, Upgrade);
+        var missed = Array.Find(
+            work.Schema.Formats, own => unused.Exists(kept => kept.Format == own.Name && kept.Version < own.Version));
+        return missed is null ? upgraded : throw Refusal(what, $"a part of it lacks the upgrades of {missed.Name}");
+
+        JsonNode? Upgrade(RowFormat format, JsonNode part)
+        {
+            var kept = note.Versions.Find(each => each.Format == format.Name);
+            unused.Remove(kept);
+            return _codec.Upgraded(what, part.DeepClone(), kept.Version, format);
+        }
+    }
+
+    /// <summary>No catalog has checked the other types. After a rename, a default would replace the value.</summary>
+    private void RefuseUndeclaredChange(LaidObject stored, AnswerNote? note, string what)
+    {
+        var path = stored.Layout.Shape.Path;
+        if (Array.Find(stored.Layout.Properties, each => !stored.Members.ContainsKey(each.Name)) is { } absent
+            && stored.UnknownNames.Find(IsData) is { } unknown)
+        {
+            throw Refusal(what, $"it has {unknown} and lacks {absent.Name}");
+        }
+
+        bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
+    }
+
+    /// <summary>The catalogs guard the enums of rows. Two checksums compare only for the same properties.</summary>
+    private List<StoredEnum>? EnumsOf(byte[] json) =>
+        _own.Enums.Except(work.Schema.Formats.SelectMany(format => _json.PlainTypeOf(format.Type).Enums)).Any()
+        && _own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null
+            ? _json.Stored.EnumsOf(json, type, 0)
+            : null;
+
+    private StateFormatException Refusal(string what, string reason) =>
+        new($"{type.Name} cannot be read from {what}: {reason}.{IAnswers.Remedy}");
+}

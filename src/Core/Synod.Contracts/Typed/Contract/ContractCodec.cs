@@ -1,0 +1,132 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>Turns the rows of a <see cref="ContractState"/> into values and back, for one command or read.</summary>
+/// <param name="rows">The state at the beginning.</param>
+/// <param name="json">Has the types.</param>
+internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
+{
+    /// <summary>A range reads many rows of one table. Any thread may replace it.</summary>
+    private TableRules? _last;
+
+    /// <exception cref="StateFormatException">The cluster has not recorded this version of the table.</exception>
+    public TableRules RulesOf(RowFormat format)
+    {
+        var rules = _last is { } last && last.AreFor(format) ? last : TableRules.Of(rows, format, json);
+        _last = rules;
+        return rules;
+    }
+
+    public override ReadValue Read(RowKey key, Row row, RowFormat format) => new(ValueOf(key, row, format), []);
+
+    public override object? ValueOf(RowKey key, Row row, RowFormat format)
+    {
+        var value = json.Read(JsonOf(key, row, format), format.Type, key);
+        if (value is OpenRecord record)
+        {
+            record.Unknown ??= OpenRecord.NoUnknown;
+        }
+        return value;
+    }
+
+    /// <summary>A row in the own format, with the recorded defaults and the properties of other versions.</summary>
+    /// <exception cref="StateFormatException">It does not fit the own type.</exception>
+    public byte[] JsonOf(RowKey key, Row row, RowFormat format)
+    {
+        var rules = RulesOf(format);
+        if (Known(key, row, format).Upgrades == format.Version && rules.IsComplete(row.Json))
+        {
+            return row.Json;
+        }
+        var bytes = RowText.BytesOf(Upgraded(key, RowText.Parse(row.Json), row.Upgrades, format, keepsRemoved: true));
+        return rules.Own.Layout.FirstMismatchIn(bytes) is { } mismatch ? throw Unreadable(key, mismatch) : bytes;
+    }
+
+    /// <param name="what">Names the value in an error.</param>
+    /// <param name="value">It may be changed.</param>
+    /// <param name="from">Its format.</param>
+    /// <param name="format">The own format.</param>
+    /// <param name="keepsRemoved">Whether it keeps the removed properties that a member still uses.</param>
+    public JsonNode? Upgraded(object what, JsonNode? value, uint from, RowFormat format, bool keepsRemoved = false)
+    {
+        var rules = RulesOf(format);
+        try
+        {
+            return rules.Upgrade(value, from, keepsRemoved ? format.UpgradesIn(rows) : format.Upgrades);
+        }
+#pragma warning disable CA1031 // An upgrade can throw anything, and its exception does not name the row.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            throw new StateFormatException($"An upgrade of {what} has failed: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The row that all members can read.</summary>
+    /// <param name="what">Names the value in an error.</param>
+    /// <param name="format">The own format.</param>
+    /// <param name="own">The JSON of the value, with its unknown properties.</param>
+    /// <exception cref="StateFormatException">The value breaks its type, or a member could not read it.</exception>
+    public Row Write(object what, RowFormat format, byte[] own)
+    {
+        var rules = RulesOf(format);
+        var isComplete = rules.IsComplete(own);
+        if (!isComplete && rules.Own.Layout.FirstMismatchIn(own) is { } mismatch)
+        {
+            throw new StateFormatException($"{what} cannot be stored, because {mismatch}.");
+        }
+        if (rules.Own.HasConverters)
+        {
+            json.Verified(own, format.Type);
+        }
+        var written = isComplete && rules.Written == format.Version ? own : Downgraded(what, format, own);
+        foreach (var (version, layout) in rules.OtherReaders)
+        {
+            var read = rules.Upgrade(RowText.Parse(written), rules.Written, format.Upgrades[..version]);
+            if (layout.FirstMismatchIn(RowText.BytesOf(read)) is { } unreadable)
+            {
+                throw new StateFormatException(
+                    $"{what} cannot be stored yet, because {unreadable} in a version that a member still runs. It can "
+                    + "be stored when the deployment has ended.");
+            }
+        }
+        return new(written, rules.Written);
+    }
+
+    public static StateFormatException Unreadable(object what, Mismatch mismatch) => new(
+        $"{what} cannot be read, because {mismatch}. " + mismatch.Kind switch
+        {
+            MismatchKind.Absent => "Declare its [StoredDefault(...)].",
+            MismatchKind.Unknown => $"Keep the property, or declare RowUpgrade.Remove(\"{mismatch.ShownPath}\").",
+            _ => "Use a version whose type has that value, correct it with that version, or declare "
+                + $"{RowUpgrade.ConverterOf(mismatch.Place.Path)}.",
+        });
+
+    private byte[] Downgraded(object what, RowFormat format, byte[] own)
+    {
+        var rules = RulesOf(format);
+        if (rules.Written == format.Version)
+        {
+            return RowText.BytesOf(rules.Downgrade(RowText.Parse(own), format, format.Version));
+        }
+        try
+        {
+            var older = RowText.BytesOf(rules.Downgrade(RowText.Parse(own), format, rules.Written));
+            var again = RowText.BytesOf(rules.Upgrade(RowText.Parse(older), rules.Written, format.Upgrades));
+            // An upgrade can spell a time or a number otherwise than the type does.
+            var spelled = RowText.Parse(json.Write(json.Read(again, format.Type), format.Type));
+            var expected = rules.Downgrade(RowText.Parse(own), format, format.Version);
+            return rules.Own.Layout.FirstMismatchIn(again) is null && JsonNode.DeepEquals(spelled, expected)
+                ? older
+                : throw new JsonException("The upgrade gives another value.");
+        }
+#pragma warning disable CA1031 // A downgrade can throw anything for a value that the old format cannot hold.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            throw RowFormat.NeedsNewVersion(what, e);
+        }
+    }
+}

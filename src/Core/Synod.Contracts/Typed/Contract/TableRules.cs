@@ -1,0 +1,126 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What one version must know to read and write a table: its <see cref="Catalog"/>, and the members.</summary>
+internal sealed class TableRules
+{
+    /// <summary>Only tests run several versions on one replica.</summary>
+    private const int VersionsMax = 8;
+
+    /// <summary>By the first row of their catalog. Each request needs rules, and their sources rarely change.</summary>
+    private static readonly ConditionalWeakTable<Row, TableRules[]> s_known = [];
+
+    private readonly RowFormat _format;
+    private readonly (StateJson Json, RowTree Instances, RowTree Formats) _sources;
+    private readonly Layout[] _layouts;
+    private readonly bool _hasAllProperties;
+
+    private TableRules(Rows rows, RowFormat format, StateJson json, Catalog catalog)
+    {
+        _format = format;
+        _sources = SourcesOf(rows, json);
+        _layouts = Array.ConvertAll(catalog.Formats, static values => new Layout(values));
+        Own = json.PlainTypeOf(format.Type);
+        _hasAllProperties = catalog.Formats[format.Version].Count(static value => value.IsStored) == Own.Values.Length;
+        Written = format.WrittenVersionIn(rows);
+        var others = InstanceShape.AllIn(rows).Where(static each => !each.Shape.IsRefused)
+            .Select(each => each.Shape.Find(format.Name)).OfType<TableShape>()
+            .Where(other => other.HasContract && other.Version >= Written && other.Version <= format.Version)
+            .ExceptBy([((int)format.Version, Own.Checksum)], static other => (other.Version, other.Checksum));
+        OtherReaders = [.. others.Select(static other => (other.Version, new Layout(other.Values)))];
+    }
+
+    public PlainType Own { get; }
+
+    /// <summary>The newest format that all members have.</summary>
+    public uint Written { get; }
+
+    /// <summary>The other running versions. One with further upgrades must read all that this one writes.</summary>
+    public (int Version, Layout Layout)[] OtherReaders { get; }
+
+    /// <summary>The own format with the properties of all versions.</summary>
+    public Layout Recorded => _layouts[_format.Version];
+
+    /// <exception cref="StateFormatException">The cluster has not recorded this version of the table.</exception>
+    public static TableRules Of(Rows rows, RowFormat format, StateJson json)
+    {
+        var head = rows.Find(Catalog.KeyOf(format.Name)) ?? throw NotRecorded(format);
+        var known = s_known.GetValue(head, static _ => []);
+        var sources = SourcesOf(rows, json);
+        foreach (var each in known)
+        {
+            if (each._sources == sources && each.AreFor(format))
+            {
+                return each;
+            }
+        }
+        var catalog = Catalog.In(rows, format.Name)!;
+        if (!catalog.HasTable((int)format.Version, json.PlainTypeOf(format.Type).Checksum))
+        {
+            throw NotRecorded(format);
+        }
+        var rules = new TableRules(rows, format, json, catalog);
+        s_known.AddOrUpdate(head, [rules, .. known.Take(VersionsMax - 1)]);
+        return rules;
+    }
+
+    public bool AreFor(RowFormat format) => format.Type == _format.Type && format.Version == _format.Version
+        && format.Table == _format.Table && format.Part == _format.Part;
+
+    /// <summary>Whether JSON has exactly the own properties, and no version has more. That is the usual case.</summary>
+    public bool IsComplete(byte[] json) =>
+        _hasAllProperties && Own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null;
+
+    /// <summary>Each upgrade gets a whole value of its format, however old the row is.</summary>
+    public JsonNode? Upgrade(JsonNode? value, uint from, Func<JsonNode, JsonNode>[] upgrades)
+    {
+        for (var version = from; version < upgrades.Length; version++)
+        {
+            _layouts[version].Complete(value);
+            value = upgrades[version](value!);
+            if (RowUpgrade.ShapeOf(upgrades[version]).IsFunction)
+            {
+                value = RowText.Reparsed(value);
+            }
+        }
+        _layouts[upgrades.Length].Complete(value);
+        if (Written < upgrades.Length)
+        {
+            DropRemoved(Own.Layout.ObjectsIn(value).Where(static each => !each.Layout.Shape.IsOpen));
+        }
+        return value;
+    }
+
+    /// <summary>As an INSERT in SQL does, it adds the defaults of the properties that the writer lacks.</summary>
+    public JsonNode? Downgrade(JsonNode? value, RowFormat format, uint to)
+    {
+        Recorded.Complete(value);
+        for (var version = format.Version; version > to; version--)
+        {
+            value = RowText.Reparsed(RowUpgrade.DowngradeOf(format.Upgrades[version - 1])!(value!));
+            _layouts[version - 1].Complete(value);
+        }
+        DropRemoved(_layouts[to].ObjectsIn(value)); // An object can come from a table with other upgrades.
+        return value;
+    }
+
+    private static void DropRemoved(IEnumerable<LaidObject> objects)
+    {
+        foreach (var each in objects)
+        {
+            foreach (var name in each.UnknownNames.Where(PropertyRemoval.IsHidden))
+            {
+                each.Members.Remove(name);
+            }
+        }
+    }
+
+    private static (StateJson, RowTree, RowTree) SourcesOf(Rows rows, StateJson json) =>
+        (json, rows.Of(RowKey.Instances), rows.Of(RowKey.Formats));
+
+    private static StateFormatException NotRecorded(RowFormat format) => new(
+        $"The cluster has not recorded this version of {format.Name}. Declare each table and cell as a property of "
+        + "the state. If you have, the health check and the log say why the version is refused.");
+}

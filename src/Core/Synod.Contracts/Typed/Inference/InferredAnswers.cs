@@ -1,0 +1,47 @@
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>Keeps the answers of a state without the contract.</summary>
+internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
+{
+    private readonly StateJson _json = work.Json;
+    private readonly AnswerFormats _formats = new(work.Schema, work.Json, type);
+
+    public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
+    {
+        var own = _json.Stored.Verified(answer, _json.Write(answer, type), type);
+        var written = _formats.Convert(own, [], (format, part) =>
+        {
+            var version = format.WrittenVersionIn(work.Rows);
+            if (version > 0 && !note.Versions.Contains((format.Name, version)))
+            {
+                note.Versions.Add((format.Name, version));
+            }
+            var older = version == format.Version ? null : format.Downgrade(part.DeepClone(), version);
+            return older is null || JsonNode.DeepEquals(format.Upgrade(older.DeepClone(), version), part)
+                ? older
+                : throw RowFormat.NeedsNewVersion($"The answer {format.Type.Name}");
+        });
+        return (written, _json.Stored.EnumsOf(own, type, 0));
+    }
+
+    public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
+    {
+        // Without a note the format is unknown, and an upgrade could convert the answer a second time.
+        var json = note is null ? stored : Upgraded(stored, note.Versions, what);
+        var (answer, enums, _) = _json.Stored.Read(new(json, 0), type, [], what, IAnswers.Remedy, note);
+        // The checksum has the paths of the enums, so it says nothing after a rename.
+        return (answer, json == stored ? enums : null);
+    }
+
+    /// <summary>The answer in the own formats; the same array if it has them.</summary>
+    private byte[] Upgraded(byte[] stored, List<(string Format, uint Version)> versions, string what)
+    {
+        _formats.RefuseNewer(versions, what);
+        return _formats.Convert(stored, versions, (format, part) =>
+            versions.Find(kept => kept.Format == format.Name).Version is var from && from < format.Version
+                ? format.Upgrade(part.DeepClone(), from)
+                : null);
+    }
+}

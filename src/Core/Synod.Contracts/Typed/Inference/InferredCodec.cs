@@ -1,0 +1,87 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>
+/// Turns rows into values and back, for one command or read. It checks and stores what other versions of the
+/// application must know: the names of enums, and the shapes.
+/// </summary>
+/// <param name="rows">The state at the beginning.</param>
+/// <param name="json">Has the types.</param>
+/// <param name="depend">For a command: reads a row so that the command depends on it. Null for a read.</param>
+internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?>? depend) : RowCodec
+{
+    private const string Remedy =
+        " Either a newer version of the application has written it, or the changed type needs an upgrade.";
+
+    private List<(RowKey Key, Row? Row)>? _shapes;
+    private EnumNames? _enums;
+
+    /// <summary>The rows with names and shapes that the command must write.</summary>
+    public IEnumerable<(RowKey Key, Row? Row)> Changes => (_enums?.Changes ?? []).Concat(_shapes ?? []);
+
+    private EnumNames Enums => _enums ??= new(depend ?? rows.Find);
+
+    public override ReadValue Read(RowKey key, Row row, RowFormat format)
+    {
+        var read = json.Stored.Read(
+            Known(key, row, format), format.Type, format.Upgrades, key, Remedy, WritersOf(row, format));
+        foreach (var each in read.Enums)
+        {
+            Enums.Check(key, each);
+            if (depend is not null && each.Upgrades == format.Version)
+            {
+                Enums.Add(key, each);
+            }
+        }
+        return read;
+    }
+
+    /// <inheritdoc cref="StoredJson.UnknownIn"/>
+    public List<UnknownMembers> UnknownIn(RowKey key, Row row, RowFormat format) =>
+        json.Stored.UnknownIn(Known(key, row, format), format.Type, format.Upgrades, WritersOf(row, format));
+
+    /// <param name="key">The key.</param>
+    /// <param name="format">The own format.</param>
+    /// <param name="own">The JSON of the value.</param>
+    /// <param name="whole">The same with its unknown properties.</param>
+    /// <exception cref="StateFormatException">The value does not survive a downgrade.</exception>
+    public Row Write(RowKey key, RowFormat format, byte[] own, byte[] whole)
+    {
+        json.Stored.EnumsOf(own, format.Type, format.Version).ForEach(value => Enums.Add(key, value));
+        var shape = TableShape.KeyOf(format, json);
+        if (rows.Find(shape) is null)
+        {
+            Store(shape, TableShape.Of(format, json));
+        }
+        var version = format.WrittenVersionIn(rows);
+        if (version == format.Version)
+        {
+            return new(whole, version);
+        }
+        // A late row of the old format would be a misfit that searches and unique indexes no longer expect.
+        depend?.Invoke(new(RowKey.Formats, format.Name));
+        var row = new Row(RowText.BytesOf(format.Downgrade(json.Stored.Parse(whole)!, version)), version);
+        var again = Read(key, row, format);
+        again.Enums.ForEach(value => Enums.Add(key, value)); // The older version must see a new member of an enum.
+        return json.Stored.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
+    }
+
+    /// <summary>Records that a format has <see cref="ShadowedValues"/>, by a shape without roles.</summary>
+    public void StoreOutline(RowFormat format)
+    {
+        var shape = TableShape.Of(format, json);
+        Store(
+            TableShape.KeyOf(format, json.Shapes.OutlineChecksumOf(format.Type)),
+            shape with { Values = TypeShapes.OutlineOf(shape.Values) });
+    }
+
+    /// <summary>The command depends on the absence. A second write would date the shape after its first rows.</summary>
+    private void Store(RowKey key, TableShape shape)
+    {
+        if ((depend ?? rows.Find)(key) is null && !(_shapes ??= []).Exists(each => each.Key == key))
+        {
+            _shapes.Add((key, ShapeJson.RowOf(shape)));
+        }
+    }
+
+    private RowWriters WritersOf(Row row, RowFormat format) => new(TableHistory.Of(rows, format, json), row);
+}

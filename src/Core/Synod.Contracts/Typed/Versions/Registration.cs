@@ -1,0 +1,76 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
+/// <param name="members">The members.</param>
+/// <param name="bytesMax">The memory that this member gives the state.</param>
+internal sealed class Registration(UpkeepMembers members, long bytesMax)
+{
+    private const int ShownProblemsMax = 10;
+
+    private readonly RowTrial _trial = new();
+
+    /// <summary>Why the last run has refused this version of a <see cref="ContractState"/>, or null.</summary>
+    public string? Refusal { get; private set; }
+
+    public Upkeep.Step Step => new(nameof(Upkeep.Register), Run);
+
+    private static void PutIfChanged(UnitOfWork work, RowKey key, Row? row)
+    {
+        if (!(work.Rows.Find(key)?.Json).AsSpan().SequenceEqual(row?.Json))
+        {
+            work.Put(key, row);
+        }
+    }
+
+    private void Run(UnitOfWork work)
+    {
+        work.Scan(new(RowKey.Instances));
+        var hasLeft = InstanceShape.AllIn(work.Rows).Where(each => each.Member != members.Self)
+            .ToLookup(each => members.HasLeft(each.Member));
+        var indexes = Array.ConvertAll(work.Schema.Indexes, static index => index.Definition);
+        var own = new InstanceShape(work.Schema.Tables, [.. indexes.Select(static i => i.Name)], bytesMax, indexes);
+        if (work.Json.HasContract)
+        {
+            Refusal = Admit(work);
+        }
+        else
+        {
+            InferredVersions.Record(work, members, [.. hasLeft[false], (members.Self, own)]);
+        }
+        if (Refusal is not null)
+        {
+            // It still says what it has. Otherwise members that all start with a new version would wait for each other.
+            own = new(own.Tables, [.. work.Rows.Of(RowKey.Indexes).Keys], bytesMax, IsRefused: true);
+        }
+        PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own));
+        foreach (var (member, _) in hasLeft[true])
+        {
+            work.Put(new(RowKey.Instances, member), null);
+            PutIfChanged(work, new(RowKey.Clocks, member), null);
+        }
+        var wanted = hasLeft[false].SelectMany(static each => each.Shape.Indexes).Concat(own.Indexes);
+        foreach (var name in work.Rows.Of(RowKey.Indexes).Keys.Except(wanted))
+        {
+            work.Put(new(RowKey.Indexes, name), null);
+        }
+    }
+
+    private string? Admit(UnitOfWork work)
+    {
+        var admission = new Admission(work.Schema.Tables, work.Rows, members);
+        admission.Decide();
+        if (admission.Problems.Count > 0)
+        {
+            return string.Join('\n', admission.Problems.Take(ShownProblemsMax));
+        }
+        // The version that this member has run before reads nothing any more.
+        var rows = admission.Result().With(new RowKey(RowKey.Instances, members.Self), null);
+        if (!admission.IsRunning && _trial.Run(work, rows, admission.IsNew) is { } problem)
+        {
+            return problem;
+        }
+        work.Reads.AddRange(work.Schema.Tables.Select(static table => new RowKey(RowKey.Formats, table.Name)));
+        admission.Records.ForEach(record => PutIfChanged(work, record.Key, record.Row));
+        return null;
+    }
+}
