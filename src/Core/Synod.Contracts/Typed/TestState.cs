@@ -79,6 +79,11 @@ public sealed class TestState<T>
         Settle();
     }
 
+    internal List<ExportedRow> Export() => [.. new RowExport(_machine, Rows).All()];
+
+    /// <summary>Adds or overwrites a row.</summary>
+    internal void Import(ExportedRow row) => Commit(new ImportWork(row));
+
     private void Settle()
     {
         var registration = new Registration(Members, long.MaxValue);

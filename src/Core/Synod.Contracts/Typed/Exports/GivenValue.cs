@@ -1,0 +1,97 @@
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>Checks JSON that a person has written.</summary>
+internal static class GivenValue
+{
+    /// <summary>
+    /// The application's type must write the same JSON again. Otherwise a forgotten property would get its default, and
+    /// a change of a calculated one would be lost.
+    /// </summary>
+    /// <exception cref="StateFormatException">The type would store another value.</exception>
+    public static void RequireSame(JsonNode? given, JsonNode? written)
+    {
+        if (Differences(given, written, RowPath.Root).FirstOrDefault() is { } difference)
+        {
+            throw new StateFormatException(difference);
+        }
+    }
+
+    /// <summary>
+    /// Without the contract, a command can store a null that its type forbids, or a number that its enum lacks. An edit
+    /// may keep those, but adds none.
+    /// </summary>
+    /// <exception cref="StateFormatException">The value adds one.</exception>
+    public static void RefuseNewFlaws(byte[] value, byte[]? present, JsonTypeInfo contract)
+    {
+        var kept = present is null ? [] : FlawsIn(present, contract).ToList();
+        foreach (var flaw in FlawsIn(value, contract))
+        {
+            if (!kept.Contains(flaw))
+            {
+                throw new StateFormatException(flaw);
+            }
+            kept.Remove(flaw);
+        }
+    }
+
+    /// <summary>Null unless the value is a time whose meaning does not depend on the zone of this machine.</summary>
+    public static DateTimeOffset? TimeWithOffsetIn(JsonNode? value) => RowText.Reparsed(value) is JsonValue text
+        && text.TryGetValue(out DateTime time) && time.Kind != DateTimeKind.Unspecified
+            ? text.GetValue<DateTimeOffset>()
+            : null;
+
+    private static IEnumerable<string> FlawsIn(byte[] json, JsonTypeInfo contract)
+    {
+        var places = JsonPlace.AllOf(RowText.Parse(json), contract);
+        var nulls = from place in places
+                    where place.Node is JsonObject
+                    from property in place.Contract.Properties
+                    where property is { IsGetNullable: false, IsExtensionData: false, Get: not null }
+                    where !property.PropertyType.IsValueType && JsonPlace.IsRead(property, place.Contract)
+                    where place.Node[property.Name] is null
+                    select $"'{property.Name}' in {place.Path} cannot be null.";
+        var unnamed = from value in StoredEnum.AllOf(places, static _ => 0)
+                      let text = Enum.ToObject(value.Type, unchecked((long)value.Number)).ToString()
+                      where value.Number != 0 && text is ['-' or (>= '0' and <= '9'), ..]
+                      select $"{value.Path} is {text}, which is no member of {value.Type.Name}.";
+        return nulls.Concat(unnamed);
+    }
+
+    private static IEnumerable<string> Differences(JsonNode? given, JsonNode? written, string path) =>
+        (given, written) switch
+        {
+            _ when JsonNode.DeepEquals(given, written) => [],
+            (JsonObject one, JsonObject other) => DifferencesOfObjects(one, other, path),
+            (JsonArray one, JsonArray other) when one.Count == other.Count => DifferencesOfArrays(one, other, path),
+            _ when TimeWithOffsetIn(given) is { } time && time == TimeWithOffsetIn(written) => [],
+            _ => [$"{path} would be stored as {TextOf(written)}. Write that, if you mean it."],
+        };
+
+    private static IEnumerable<string> DifferencesOfObjects(JsonObject given, JsonObject written, string path)
+    {
+        var changed = written.SelectMany(each => given.ContainsKey(each.Key)
+            ? Differences(given[each.Key], each.Value, $"{path}.{each.Key}")
+            : [$"{path}.{each.Key} is missing, and would become {TextOf(each.Value)}. Write every property."]);
+        // A type can omit these values when it writes.
+        var lost = from each in given
+                   where !written.ContainsKey(each.Key) && TextOf(each.Value) is not ("null" or "0" or "false")
+                   select $"{path}.{each.Key} would not be stored. Remove it.";
+        return changed.Concat(lost);
+    }
+
+    private static IEnumerable<string> DifferencesOfArrays(JsonArray given, JsonArray written, string path)
+    {
+        // A set can have another order in each process.
+        return Sorted(given).SequenceEqual(Sorted(written))
+            ? []
+            : given.SelectMany((item, index) => Differences(item, written[index], $"{path}[{index}]"));
+
+        static IEnumerable<string> Sorted(JsonArray items) => items.Select(TextOf).Order(StringComparer.Ordinal);
+    }
+
+    private static string TextOf(JsonNode? value) =>
+        value?.ToJsonString().Replace("\\u002B", "+", StringComparison.Ordinal) ?? "null";
+}

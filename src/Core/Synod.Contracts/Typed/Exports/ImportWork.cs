@@ -1,0 +1,16 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>Adds or overwrites a row, as <c>synod rows import --overwrite</c> does.</summary>
+internal sealed class ImportWork(ExportedRow row) : IWork
+{
+    public string Name => nameof(ImportWork);
+
+    public object? Run(TypedStateMachine machine, UnitOfWork work)
+    {
+        if (!GivenRow.IsUntouched(row, work) && GivenRow.Of(row, machine, work) is var given && !given.EqualsPresent())
+        {
+            given.Store(isEdit: false);
+        }
+        return null;
+    }
+}

@@ -1,0 +1,76 @@
+namespace Synod.Contracts.Typed;
+
+/// <summary>The rows of one moment as a version of the application reads them, for one thread.</summary>
+internal sealed class RowExport(TypedStateMachine machine, Rows rows)
+{
+    private readonly RowCodec _codec = RowCodec.ForReading(rows, machine.Json);
+    private readonly StoredExport _stored = new(rows);
+
+    /// <summary>For each format, a row that has only what all its rows share.</summary>
+    private readonly SortedDictionary<string, ExportedRow> _blanks = new(StringComparer.Ordinal);
+
+    /// <summary>Null if no property of the state declares the table, or if several do with different types.</summary>
+    public static RowFormat? FormatOf(TypedStateMachine machine, RowKey key) => Array.Find(
+        machine.Schema.OfOneType, format => format.Table == key.Table && (format.Part ?? key.Key) == key.Key);
+
+    public IEnumerable<ExportedRow> All() =>
+        rows.All().Where(static each => each.Key.IsOfApplication).Select(each => Of(each.Key, each.Row));
+
+    /// <summary>A row that the application cannot read is given as it is stored, so that it can be repaired.</summary>
+    /// <param name="key">Its key.</param>
+    /// <param name="row">The stored row.</param>
+    /// <param name="isForEdit">Without the contract, an edit keeps unknown properties without showing them.</param>
+    public ExportedRow Of(RowKey key, Row row, bool isForEdit = false)
+    {
+        if (FormatOf(machine, key) is not { } format)
+        {
+            return _stored.Of(key, row);
+        }
+        try
+        {
+            var read = _codec.Read(key, row, format);
+            var json = machine.Json.WriteWithNulls(read.Value, format.Type);
+            List<LooseProperty> unknown;
+            if (_codec is ContractCodec contract)
+            {
+                var rules = contract.RulesOf(format);
+                unknown = rules.IsComplete(json) ? [] : LooseProperty.AllIn(RowText.Parse(json), rules.Own.Layout);
+            }
+            else
+            {
+                unknown = LooseProperty.AllOf(isForEdit ? [] : read.Unknown ?? []);
+                json = LooseProperty.AddTo(json, unknown);
+            }
+            var paths = ExportedRow.ListOf(unknown.Select(static each => each.Path));
+            return BlankOf(format) with { Key = key, Json = json, Unknown = paths };
+        }
+#pragma warning disable CA1031 // Upgrades and constructors can throw anything. The caller gets the message.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            var hint = row.Upgrades < format.Version
+                ? " This value lacks upgrades of its table. An edit must have the present format."
+                : "";
+            return _stored.Of(key, row) with { Problem = e.Message + hint };
+        }
+    }
+
+    private ExportedRow BlankOf(RowFormat format)
+    {
+        if (!_blanks.TryGetValue(format.Name, out var blank))
+        {
+            var hasContract = machine.Json.HasContract;
+            var values = hasContract
+                ? Catalog.In(rows, format.Name)!.Formats[format.Version]
+                : machine.Json.Shapes.Of(format.Type);
+            blank = new(default, [], format.Version)
+            {
+                // The cluster also has the enums of the unknown properties.
+                Enums = ExportedRow.EnumsIn([.. _stored.EnumsOf(format.Name, format.Version), .. values]),
+                Calculated = hasContract ? null : ExportedRow.CalculationsIn(values),
+            };
+            _blanks.Add(format.Name, blank);
+        }
+        return blank;
+    }
+}
