@@ -212,8 +212,26 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>The text at a path of a node's client port.</summary>
-    public Task<string> GetTextAsync(NodeUnderTest node, string path) =>
-        _http.GetStringAsync(new Uri(node.Endpoint, path));
+    public async Task<string> GetTextAsync(NodeUnderTest node, string path)
+    {
+        try
+        {
+            return await _http.GetStringAsync(new Uri(node.Endpoint, path));
+        }
+        catch (TaskCanceledException e)
+        {
+            // Further requests show whether the node, the page or only that connection hangs.
+            var pages = await Task.WhenAll(DescribeAsync(path), DescribeAsync("/version"));
+            throw new TaskCanceledException($"{node.Name} was silent. Afterwards {string.Join(", ", pages)}.", e);
+        }
+
+        async Task<string> DescribeAsync(string page)
+        {
+            Task request = _http.GetStringAsync(new Uri(node.Endpoint, page));
+            await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return $"{page}: {request.Status}";
+        }
+    }
 
     /// <summary>What a node's metric of that name shows.</summary>
     public async Task<double> MetricAsync(NodeUnderTest node, string name)
