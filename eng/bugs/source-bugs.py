@@ -198,10 +198,10 @@ REGISTER_BUGS = [
          "        if (key.Stage == Stage.Proposing && BUG) { application.Renumber(key); }\n"
          "        key.Proposer.Abandon();")]),
     ("time to live of another value", "a version identifies the time to live, although competing proposals can share it", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "var stamp = flags | ExpiryStamp.Of(ballot);",
-         "var stamp = BUG ? _content.Version : flags | ExpiryStamp.Of(ballot);")]),
+        (REGISTERS + "Changes/TimeToLiveRules.cs", "var stamp = flags | ExpiryStamp.Of(ballot);",
+         "var stamp = BUG ? content.Version : flags | ExpiryStamp.Of(ballot);")]),
     ("time to live of another attempt", "all attempts of a change share the stamp of their time to live", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "var ballot = key.Proposer.Ballot;",
+        (REGISTERS + "Changes/TimeToLiveRules.cs", "var ballot = key.Proposer.Ballot;",
          "var ballot = key.InRound > 0 && key.Pending[key.InRound - 1].Id is { Sequence: > 0 } id && BUG\n"
          "            ? new Ballot(id.Sequence, id.Node, id.Incarnation) : key.Proposer.Ballot;")]),
     ("remaining time of one node", "a node reports the time that remains from its own count", [

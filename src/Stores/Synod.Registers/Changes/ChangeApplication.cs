@@ -29,6 +29,8 @@ internal sealed class ChangeApplication(
     private readonly PayloadBuffers _buffers = new();
     private readonly ContenderQueues _contenders = new();
 
+    public TimeToLiveRules Times { get; } = new(options, function);
+
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="key">The register. Its <see cref="KeyProposer.InRound"/> becomes the number of changes.</param>
@@ -47,13 +49,13 @@ internal sealed class ChangeApplication(
             && (key.InRound == 0 || _content.KeptBytes <= RoundOutcomeBytesMax))
         {
             ref var change = ref pending[key.InRound];
-            if (LacksAge(now, key, _content.ExpiryStamp) && ReadsTimeToLive(change))
+            if (TimeToLiveRules.LacksAge(now, key, _content.ExpiryStamp) && Times.ReadsTimeToLive(change))
             {
                 if (key.InRound > 0 && !change.PrecedesPrepare)
                 {
                     break; // The next round asks the peers for the age.
                 }
-                RestartTimeToLive(now, key);
+                Times.Restart(now, key, _content);
                 writes = true;
             }
             key.InRound++;
@@ -137,68 +139,10 @@ internal sealed class ChangeApplication(
     public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, in Value value) =>
         ContentHead.TryRead(value.Span, out var head) && expiries.HasExpired(now, key, hash, head.ExpiryStamp);
 
-    /// <summary>Whether a pending change needs the time that remains.</summary>
-    public bool ReadsTimeToLive(KeyProposer key)
-    {
-        foreach (ref readonly var change in key.Pending)
-        {
-            if (ReadsTimeToLive(change))
-            {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /// <summary>
-    /// Whether the next round must ask the peers for the age of a value's time to live. It does so even with a bound,
-    /// because a paused virtual machine can stop all its clocks.
-    /// </summary>
-    public bool NeedsAges(KeyProposer key, Value? value) =>
-        value is { } present && ContentHead.TryRead(present.Span, out var head)
-        && head.ExpiryStamp != 0 && ReadsTimeToLive(key);
-
-    /// <summary>
-    /// How long to wait for further ages after phase 1. Each restart adds the delay of a message to the time to live.
-    /// Two nodes that restart it in turns without a pause would keep the register alive.
-    /// </summary>
-    public TimeSpan PatienceForAges(Instant now, KeyProposer key) =>
-        key.Proposer.Value is { } value && ContentHead.TryRead(value.Span, out var head)
-        && (head.ExpiryStamp & ExpiryStamp.RestartedFlag) != 0 && LacksAge(now, key, head.ExpiryStamp)
-        && ReadsTimeToLive(key)
-            ? options.ResendAfter - key.Ages.AgeOf(now, key.Key.Span, key.Hash, head.ExpiryStamp).Least
-            : TimeSpan.Zero;
-
-    private static bool LacksAge(Instant now, KeyProposer key, ulong stamp) =>
-        !key.Ages.IsBounded(now, key.Key.Span, key.Hash, stamp);
-
-    private bool ReadsTimeToLive(in PendingChange change) => change.IsChange
-        ? ChangeOf(change) is { } bytes && function.ReadsTimeToLive(bytes.Span)
-        : change.Request is ReadRequest { NeedsAge: true };
-
     /// <summary>The bytes for the change function; null for a step without them.</summary>
-    private static ReadOnlyMemory<byte>? ChangeOf(in PendingChange change) => !change.IsStep ? change.Change
+    public static ReadOnlyMemory<byte>? ChangeOf(in PendingChange change) => !change.IsStep ? change.Change
         : TransactionCodec.TryRead(change.Change, out TransactionStep step) && step.Kind == StepKind.Lock
             ? step.Data?.Bytes : null;
-
-    /// <summary>
-    /// Sets the time that remains as a new time to live. A node that has not answered may have counted longer. The new
-    /// stamp makes it count again, so it cannot remove the register before the reported time.
-    /// </summary>
-    private void RestartTimeToLive(Instant now, KeyProposer key)
-    {
-        var age = key.Ages.AgeOf(now, key.Key.Span, key.Hash, _content.ExpiryStamp);
-        var remaining = TimeSpan.FromMilliseconds(_content.TimeToLive) - (age.Least / (1 + options.ClockDriftMax));
-        SetTimeToLive(now, key, remaining, ExpiryStamp.RestartedFlag);
-    }
-
-    private void SetTimeToLive(Instant now, KeyProposer key, TimeSpan timeToLive, ulong flags = 0)
-    {
-        var ballot = key.Proposer.Ballot;
-        var stamp = flags | ExpiryStamp.Of(ballot);
-        _content.SetTimeToLive(timeToLive, stamp);
-        key.Ages.Created(now, stamp);
-    }
 
     private RegisterView View(Instant now, KeyProposer key, ulong next) => new(
         _content.Payload, _content.Version, next,
@@ -440,7 +384,7 @@ internal sealed class ChangeApplication(
         }
         else if (result.Expiry == ExpiryChange.Set)
         {
-            SetTimeToLive(now, key, result.TimeToLive);
+            TimeToLiveRules.Set(now, key, _content, result.TimeToLive);
         }
     }
 

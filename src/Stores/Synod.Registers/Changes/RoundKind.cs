@@ -58,7 +58,7 @@ internal class RoundKind(RegisterContext context, ChangeApplication application)
 
     protected void SendPrepare(KeyProposer key, MemberSet receivers, byte[]? digest)
     {
-        if (application.ReadsTimeToLive(key))
+        if (application.Times.ReadsTimeToLive(key))
         {
             context.AskForAges(key.Ticket, key.Key.Span);
         }

@@ -68,7 +68,7 @@ internal sealed class RoundPhases(
     {
         // The round needs a copy of the value, because the acceptor can take another one before the round ends.
         var state = context.Acceptor.Find(key.Key.Span);
-        if (application.NeedsAges(key, state.AcceptedValue))
+        if (application.Times.NeedsAges(key, state.AcceptedValue))
         {
             Prepare(key, state, persistedUpTo, mayBeConditional: false);
         }
@@ -121,7 +121,7 @@ internal sealed class RoundPhases(
 
     public void ProposeOrAwaitAges(KeyProposer key)
     {
-        var patience = application.PatienceForAges(context.Now, key);
+        var patience = application.Times.PatienceForAges(context.Now, key);
         if (patience <= TimeSpan.Zero)
         {
             Propose(key);
@@ -224,9 +224,9 @@ internal sealed class RoundPhases(
         return true;
     }
 
-    /// <summary>Whether a refused attempt could only succeed with a peer whose link is down.</summary>
+    /// <summary>Whether a refused attempt could only succeed with a peer that is silent or cut off.</summary>
     private bool IsHopeless(KeyProposer key) =>
-        key.Stage is Stage.Preparing or Stage.Proposing && !key.Proposer.CanSucceedWith(context.Peers.Reachable);
+        key.Stage is Stage.Preparing or Stage.Proposing && !key.Proposer.CanSucceedWith(context.Peers.Answering);
 
     /// <summary>Gives the ballot up, and tries again with a higher one after a random time.</summary>
     public void BackOff(KeyProposer key)

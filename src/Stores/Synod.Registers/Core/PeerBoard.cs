@@ -33,6 +33,20 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     /// <summary>This node and the connected peers.</summary>
     public MemberSet Reachable { get; private set; } = MemberSet.Empty.With(configuration.PlaceOf(self));
 
+    /// <summary>This node, and the connected peers that are not marked as silent.</summary>
+    public MemberSet Answering
+    {
+        get
+        {
+            var answering = MemberSet.Empty;
+            for (var place = 0; place < _isUp.Length; place++)
+            {
+                answering = Answers(configuration.Voters[place]) ? answering.With(place) : answering;
+            }
+            return answering;
+        }
+    }
+
     /// <summary>The connected peers.</summary>
     public MemberSet Connected { get; private set; }
 
