@@ -14,7 +14,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Versions">The versions above 0 of the formats in the answer.</param>
 internal sealed record AnswerNote(
     string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
-    List<(string Format, uint Version)> Versions) : IWriters
+    List<(string Format, uint Version)> Versions)
 {
     /// <summary>Further values of a command count as one, and further paths of an answer are left out.</summary>
     private const int ItemsMax = 32;
@@ -86,7 +86,7 @@ internal sealed record AnswerNote(
         return into.Span.ToArray();
     }
 
-    public bool HaveBoth(string unknown, string absent) => AnswerPaths.Contains(ChecksumOf(absent));
+    public bool Has(string path) => AnswerPaths.Contains(ChecksumOf(path));
 
     public bool Store(string path) => CalculatedPaths?.Contains(ChecksumOf(path)) == false;
 

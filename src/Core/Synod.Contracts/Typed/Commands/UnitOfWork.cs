@@ -35,6 +35,10 @@ internal sealed class UnitOfWork
     /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>
     public Rows Rows => _rows;
 
+    public TypedStateMachine Machine => _machine;
+
+    public HeldRows? Held => _held;
+
     public StateJson Json => _machine.Json;
 
     public StateSchema Schema => _machine.Schema;
@@ -125,25 +129,12 @@ internal sealed class UnitOfWork
     public static (object? Answer, List<(RowKey Key, Row? Row)> Changes) Run(
         ref UnitOfWork work, Func<UnitOfWork, object?> command)
     {
-        var (machine, answer) = (work._machine, work.Run(command));
-        if (work._held is ContractRows held)
-        {
-            return (answer, held.Changes());
-        }
-        if (work._held is InferredRows { LacksNotes: true })
-        {
-            work = new(work._rows, machine, isReadOnly: false, notesAll: true);
-            answer = work.Run(command);
-        }
-        return (answer, ((InferredRows)work._held!).Changes(rows =>
-        {
-            var trial = new UnitOfWork(rows, machine, isReadOnly: false, notesAll: true);
-            trial.Run(command);
-            return (InferredRows)trial._held!;
-        }));
+        var answer = work.Run(command);
+        return work._held is ContractRows held ? (answer, held.Changes()) : Reruns.Finish(ref work, command, answer);
     }
 
-    private object? Run(Func<UnitOfWork, object?> command)
+    /// <summary>Runs a command once, and closes this unit.</summary>
+    public object? Run(Func<UnitOfWork, object?> command)
     {
         try
         {

@@ -41,7 +41,7 @@ internal sealed class GivenInferredRow(ExportedRow line, RowFormat format, Typed
 
     private void StoreWith(List<LooseProperty> unknown, object value, ExportedRow? present)
     {
-        var own = Json.Stored.Verified(value, Json.Write(value, Format.Type), Format.Type);
+        var own = Json.Inferred.Verified(value, Json.Write(value, Format.Type), Format.Type);
         var codec = new InferredCodec(Work.Rows, Json, Work.Find);
         if (present is { Problem: null })
         {

@@ -2,23 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
-
-/// <summary>What a type reads if a row lacks a property. The names are stored.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<Absence>))]
-internal enum Absence
-{
-    /// <summary>Null or 0.</summary>
-    Zero,
-
-    /// <summary>The value of its initializer, or the default of its parameter.</summary>
-    Initial,
-
-    Refused,
-}
 
 /// <summary>The value of a property that a row lacks.</summary>
 /// <param name="Kind">Where it comes from.</param>

@@ -105,7 +105,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
     private bool MayShadow((RowKey Key, RowFormat Format) used) => before.Find(used.Key) is { } row
         && TableHistory.Of(before, used.Format, json) is var history
         && Array.Exists(history.Own, own => own.IsCalculated && history.LacksRole(own.Path, row))
-        && !(row.Upgrades == used.Format.Version && json.Stored.GivesAgain(row.Json, used.Format.Type));
+        && !(row.Upgrades == used.Format.Version && json.Inferred.GivesAgain(row.Json, used.Format.Type));
 
     private List<SkippedValue> WrittenIn(RowKey key, RowFormat format, byte[] row) =>
         CalculatingObject.ValuesIn(key, JsonPlace.AllOf(json.Stored.Parse(row), json.ContractOf(format.Type)), Skips);

@@ -10,7 +10,7 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
 
     public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
     {
-        var own = _json.Stored.Verified(answer, _json.Write(answer, type), type);
+        var own = _json.Inferred.Verified(answer, _json.Write(answer, type), type);
         var written = _formats.Convert(own, [], (format, part) =>
         {
             var version = format.WrittenVersionIn(work.Rows);
@@ -30,7 +30,8 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
     {
         // Without a note the format is unknown, and an upgrade could convert the answer a second time.
         var json = note is null ? stored : Upgraded(stored, note.Versions, what);
-        var (answer, enums, _) = _json.Stored.Read(new(json, 0), type, [], what, IAnswers.Remedy, note);
+        var writers = note is null ? null : new Writers(note);
+        var (answer, enums, _) = _json.Inferred.Read(new(json, 0), type, [], what, IAnswers.Remedy, writers);
         // The checksum has the paths of the enums, so it says nothing after a rename.
         return (answer, json == stored ? enums : null);
     }
@@ -43,5 +44,14 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
             versions.Find(kept => kept.Format == format.Name).Version is var from && from < format.Version
                 ? format.Upgrade(part.DeepClone(), from)
                 : null);
+    }
+
+    private sealed class Writers(AnswerNote note) : IWriters
+    {
+        public bool AreDescribed => note.AreDescribed;
+
+        public bool TellApart(string unknown, string absent) => note.Has(absent);
+
+        public bool Store(string path) => note.Store(path);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
 
     public override ReadValue Read(RowKey key, Row row, RowFormat format)
     {
-        var read = json.Stored.Read(
+        var read = json.Inferred.Read(
             Known(key, row, format), format.Type, format.Upgrades, key, Remedy, WritersOf(row, format));
         foreach (var each in read.Enums)
         {
@@ -35,9 +35,9 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
         return read;
     }
 
-    /// <inheritdoc cref="StoredJson.UnknownIn"/>
+    /// <inheritdoc cref="InferredJson.UnknownIn"/>
     public List<UnknownMembers> UnknownIn(RowKey key, Row row, RowFormat format) =>
-        json.Stored.UnknownIn(Known(key, row, format), format.Type, format.Upgrades, WritersOf(row, format));
+        json.Inferred.UnknownIn(Known(key, row, format), format.Type, format.Upgrades, WritersOf(row, format));
 
     /// <param name="key">The key.</param>
     /// <param name="format">The own format.</param>
@@ -62,7 +62,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
         var row = new Row(RowText.BytesOf(format.Downgrade(json.Stored.Parse(whole)!, version)), version);
         var again = Read(key, row, format);
         again.Enums.ForEach(value => Enums.Add(key, value)); // The older version must see a new member of an enum.
-        return json.Stored.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
+        return json.Inferred.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
     }
 
     /// <summary>Records that a format has <see cref="ShadowedValues"/>, by a shape without roles.</summary>

@@ -77,8 +77,9 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         }
     }
 
-    private List<(RowKey Key, Held? Held, byte[] Json)> Verified() => Changed().ConvertAll(row =>
-        row.Held is { } held ? row with { Json = Json.Stored.Verified(held.Value, row.Json, held.Format.Type) } : row);
+    private List<(RowKey Key, Held? Held, byte[] Json)> Verified() => Changed().ConvertAll(row => row.Held is { } held
+        ? row with { Json = Json.Inferred.Verified(held.Value, row.Json, held.Format.Type) }
+        : row);
 
     private List<WrittenRow> Parsed(List<(RowKey Key, Held? Held, byte[] Json)> changed) =>
         changed.ConvertAll<WrittenRow>(row => row.Held is null

@@ -7,29 +7,6 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>What a type does with the JSON of a property. The names are stored.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<PropertyRole>))]
-internal enum PropertyRole
-{
-    /// <summary>The shapes of the release 0.3.0 have no roles.</summary>
-    Unknown,
-
-    /// <summary>It is written and read.</summary>
-    Stored,
-
-    /// <summary>It is written, but not read, and has no field.</summary>
-    Calculated,
-
-    /// <summary>It is written, but not read. Only the constructor fills its field.</summary>
-    GetOnly,
-
-    /// <summary>It is read, but not written.</summary>
-    SetOnly,
-
-    /// <summary>It is neither written nor read, as if the type lacked it.</summary>
-    Ignored,
-}
-
 /// <summary>
 /// How a type treats one property. Reading, indexes and the comparison of versions all ask here, so they agree.
 /// </summary>
@@ -46,7 +23,7 @@ internal sealed class PropertyModel
         _condition = property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
             is [JsonIgnoreAttribute own] ? own.Condition : property.Options.DefaultIgnoreCondition;
         Setter = (property.AttributeProvider as PropertyInfo)?.SetMethod;
-        Field = FieldOf(property);
+        Field = StateJson.FieldOf(property);
         Role = FindRole();
         var canBeDerived = Role == PropertyRole.Stored && !HasField && !IsRequired;
         HasEmptySetter = canBeDerived && property.AssociatedParameter is null && IsEmpty(Setter);
@@ -132,11 +109,6 @@ internal sealed class PropertyModel
     public void Set(object target, object? value) =>
         Setter!.Invoke(target, BindingFlags.DoNotWrapExceptions, null, [value], null);
 
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
-    private static FieldInfo? FieldOf(JsonPropertyInfo property) =>
-        property.DeclaringType.GetFields(StateJson.DeclaredFields)
-            .FirstOrDefault(each => StateJson.Stores(property, each));
-
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The trimmed body is the one that would run.")]
     private static bool IsEmpty(MethodInfo? setter) => RuntimeFeature.IsDynamicCodeCompiled
         && setter?.GetMethodBody()?.GetILAsByteArray() is { } code
@@ -144,7 +116,7 @@ internal sealed class PropertyModel
 
     /// <summary>False if no field is visible, because trimming can hide them.</summary>
     private static bool WritesAllFields(JsonTypeInfo owner) =>
-        owner.Properties.Where(static each => FieldOf(each) is not null).ToList() is [_, ..] withField
+        owner.Properties.Where(static each => StateJson.FieldOf(each) is not null).ToList() is [_, ..] withField
         && withField.TrueForAll(static each => each.Get is not null);
 
     private PropertyRole FindRole()

@@ -21,10 +21,10 @@ internal interface IWriters
     /// <summary>Whether a version stores null or 0 at a path by omitting it.</summary>
     bool Omit(string path) => false;
 
-    /// <inheritdoc cref="ValueShape.OmitsOtherZeroThan"/>
+    /// <inheritdoc cref="ValueComparison.OmitsOtherZeroThan"/>
     bool OmitOtherZero(string path) => false;
 
-    /// <inheritdoc cref="ValueShape.HasOtherEnumThan"/>
+    /// <inheritdoc cref="ValueComparison.HasOtherEnumThan"/>
     bool HaveOtherEnumWithin(string path) => false;
 
     /// <summary>Whether a version has a dictionary at a path whose keys are no enum.</summary>

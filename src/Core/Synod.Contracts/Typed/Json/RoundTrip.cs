@@ -35,6 +35,6 @@ internal static class RoundTrip
         };
 
     private static bool IsCalculated(JsonPlace? owner, string name) => owner is not null
-        && PropertyModel.AllOf(owner.Contract)
-            .Any(model => model.Property.Name == name && model.Role == PropertyRole.Calculated);
+        && owner.Contract.Properties.Any(property => property.Name == name && property.Get is not null
+            && !JsonPlace.IsRead(property, owner.Contract) && StateJson.FieldOf(property) is null);
 }

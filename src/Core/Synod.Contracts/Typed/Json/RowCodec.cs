@@ -1,5 +1,11 @@
 namespace Synod.Contracts.Typed;
 
+/// <summary>A stored value, as the present type reads it.</summary>
+/// <param name="Value">The value.</param>
+/// <param name="Enums">Its enums. The caller checks that these still have their names.</param>
+/// <param name="Unknown">What the type lacks; null if it has read everything.</param>
+internal readonly record struct ReadValue(object? Value, List<StoredEnum> Enums, List<UnknownMembers>? Unknown = null);
+
 /// <summary>Turns rows into values, for one command or read.</summary>
 internal abstract class RowCodec
 {

@@ -22,6 +22,7 @@ internal sealed partial class StateJson
     private readonly ConditionalWeakTable<Type, TypedId> _ids = [];
     private readonly ConditionalWeakTable<Type, PlainType> _plainTypes = [];
     private readonly JsonSerializerContext _context;
+    private readonly InferredJson? _inferred;
 
     private StateJson(JsonSerializerContext context, bool hasContract)
     {
@@ -45,6 +46,7 @@ internal sealed partial class StateJson
             Options.MakeReadOnly();
         }
         Stored = new StoredJson(this, context, Options);
+        _inferred = hasContract ? null : new(this, Stored, Options);
         Shapes = new TypeShapes(context, this);
     }
 
@@ -58,6 +60,9 @@ internal sealed partial class StateJson
 
     public StoredJson Stored { get; }
 
+    public InferredJson Inferred =>
+        _inferred ?? throw new InvalidOperationException("A state with the contract uses no inference.");
+
     public TypeShapes Shapes { get; }
 
     public static StateJson Of(JsonSerializerContext context, bool hasContract) =>
@@ -69,6 +74,10 @@ internal sealed partial class StateJson
     public static bool Stores(JsonPropertyInfo property, FieldInfo field) => NameOf(field).TrimStart('_').Equals(
         ((property.AttributeProvider as MemberInfo)?.Name ?? property.Name).TrimStart('_'),
         StringComparison.OrdinalIgnoreCase);
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmedMembers)]
+    public static FieldInfo? FieldOf(JsonPropertyInfo property) =>
+        property.DeclaringType.GetFields(DeclaredFields).FirstOrDefault(each => Stores(property, each));
 
     public static StateFormatException Unreadable(Type type, object what, string remedy, Exception cause) =>
         new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
@@ -87,7 +96,7 @@ internal sealed partial class StateJson
 
     /// <summary>The JSON of a value, without the omission of a null that would be read as another value.</summary>
     public byte[] WriteWithNulls(object? value, Type type) =>
-        HasContract ? Write(value, type) : Stored.WriteWithNulls(value, type);
+        HasContract ? Write(value, type) : Inferred.WriteWithNulls(value, type);
 
     /// <exception cref="StateFormatException">The type is no id.</exception>
     public TypedId IdOf(Type type) => _ids.GetOrAdd(type, static (each, self) => new(self.ContractOf(each)), this);

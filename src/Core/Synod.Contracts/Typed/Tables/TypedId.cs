@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
@@ -41,8 +42,10 @@ internal sealed class TypedId
     /// <summary>The property of a type such as <c>record struct OrderId(Guid Value)</c>; otherwise null.</summary>
     public static JsonPropertyInfo? InnerOf(JsonTypeInfo contract) =>
         contract is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
-        && PropertyModel.AllOf(contract).Where(static each => each.Role != PropertyRole.Ignored).ToList()
-            is [{ Role: PropertyRole.Stored, OwnNumbers: null, Property: { CustomConverter: null } only }]
+        && contract.Properties.Where(each => !each.IsExtensionData && (IsWritten(each) || each.Set is not null))
+            .ToList() is [{ CustomConverter: null } only]
+        && IsWritten(only) && JsonPlace.IsRead(only, contract)
+        && (only.NumberHandling ?? contract.NumberHandling) is null
         && KindOf(only.PropertyType) is not null
             ? only
             : null;
@@ -81,6 +84,10 @@ internal sealed class TypedId
     public StateFormatException Refusal(RowKey key) => new(
         $"The key of {key} is no {_contract.Type.Name}. Keep the type of a table's keys, or move its rows to a new "
         + "table.");
+
+    private static bool IsWritten(JsonPropertyInfo property) => property.Get is not null
+        && property.AttributeProvider?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false)
+            is not [JsonIgnoreAttribute { Condition: JsonIgnoreCondition.WhenWriting }];
 
     private static string? KindOf(Type type) =>
         !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64 ? Integer

@@ -14,6 +14,8 @@ public sealed class StateShape
 
     internal StateShape(TableShape[] tables) => _tables = tables;
 
+    private bool HasContract => Array.Exists(_tables, static table => table.HasContract);
+
     /// <summary>The shape of what a class declares in its properties.</summary>
     /// <typeparam name="T">The state.</typeparam>
     /// <exception cref="StateFormatException">The class has a mistake.</exception>
@@ -47,7 +49,7 @@ public sealed class StateShape
     public IReadOnlyList<string> ConflictsWith(StateShape other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        if (Array.Exists(_tables, static table => table.HasContract))
+        if (HasContract)
         {
             return [.. Admission.ProblemsBeside(_tables, other._tables), .. RenamedTables(other)];
         }
@@ -69,7 +71,7 @@ public sealed class StateShape
     public IReadOnlyList<string> ConflictsWith(StateShape other, bool allowNewEnumMembers)
     {
         ArgumentNullException.ThrowIfNull(other);
-        return (allowNewEnumMembers ? WithoutNewMembers(other) : this).ConflictsWith(other);
+        return (allowNewEnumMembers && !HasContract ? WithoutNewMembers(other) : this).ConflictsWith(other);
     }
 
     /// <summary>The shape as JSON, for a file beside the tests.</summary>
@@ -90,7 +92,7 @@ public sealed class StateShape
 
     private List<string> Compare(StateShape other) =>
     [
-        .. _tables.Join(other._tables, NameOf, NameOf, static (one, same) => one.ConflictsWith(same))
+        .. _tables.Join(other._tables, NameOf, NameOf, TableComparison.ConflictsWith)
             .SelectMany(static conflicts => conflicts),
         .. RenamedTables(other),
     ];

@@ -1,0 +1,26 @@
+using System.Text.Json.Serialization;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>What a type does with the JSON of a property. The names are stored.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<PropertyRole>))]
+internal enum PropertyRole
+{
+    /// <summary>The shapes of the release 0.3.0 have no roles.</summary>
+    Unknown,
+
+    /// <summary>It is written and read.</summary>
+    Stored,
+
+    /// <summary>It is written, but not read, and has no field.</summary>
+    Calculated,
+
+    /// <summary>It is written, but not read. Only the constructor fills its field.</summary>
+    GetOnly,
+
+    /// <summary>It is read, but not written.</summary>
+    SetOnly,
+
+    /// <summary>It is neither written nor read, as if the type lacked it.</summary>
+    Ignored,
+}
