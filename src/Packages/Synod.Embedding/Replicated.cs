@@ -41,17 +41,22 @@ public sealed class Replicated<T>
     /// </summary>
     /// <typeparam name="TAnswer">What the command returns. It is stored as JSON.</typeparam>
     /// <param name="command">The command. If its Apply throws, nothing changes, and this call throws the same.</param>
-    /// <param name="requestId">Up to 256 characters that only this command and its repetitions have.</param>
+    /// <param name="requestId">
+    /// Up to 256 characters that only this command and its repetitions have. With null, each call is a new command.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <exception cref="SynodException">There was no answer in time, or the state is full.</exception>
     /// <exception cref="StateFormatException">The command, its answer or a value does not survive JSON.</exception>
     /// <exception cref="UniqueIndexException">The command would break a unique index.</exception>
     /// <exception cref="RequestIdReusedException">Another command was carried out with this id.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
-        ICommand<T, TAnswer> command, string requestId, CancellationToken cancellationToken = default)
+        ICommand<T, TAnswer> command, string? requestId, CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(requestId);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(requestId.Length, StoredCommand<T>.RequestIdLengthMax);
+        if (requestId is not null)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(requestId);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(requestId.Length, StoredCommand<T>.RequestIdLengthMax);
+        }
         return _typed.ExecuteAsync(command, requestId, cancellationToken);
     }
 

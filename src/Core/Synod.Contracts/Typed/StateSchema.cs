@@ -26,7 +26,7 @@ internal sealed class StateSchema
         }
         else
         {
-            Array.ForEach(Formats, format => RefuseInnerRenames(TableShape.Of(format, view.Json)));
+            Array.ForEach(Formats, format => RefuseWrongPaths(TableShape.Of(format, view.Json)));
         }
         OfOneType = Array.FindAll(
             Formats, one => declared.TrueForAll(each => each.Format.Name != one.Name || each.Format.Type == one.Type));
@@ -76,13 +76,20 @@ internal sealed class StateSchema
         ];
     }
 
-    private static void RefuseInnerRenames(TableShape table)
+    private static void RefuseWrongPaths(TableShape table)
     {
         if (Array.Find(table.Upgrades, static u => $"{u.From}{u.To}".AsSpan().ContainsAny('.', '[')) is { } rename)
         {
             throw new StateFormatException(
                 $"{table.Name} renames {rename.From} to {rename.To}, but RowUpgrade.Rename takes only properties of "
                 + "the row itself. Use RowUpgrade.TwoWay.");
+        }
+        foreach (var upgrade in table.Upgrades)
+        {
+            if ((upgrade.Removed ?? upgrade.Converted) is { } path && RowPath.NameOf(upgrade.Pattern) is null)
+            {
+                throw new StateFormatException($"An upgrade of {table.Name} names {path}, which is no property.");
+            }
         }
     }
 

@@ -35,12 +35,15 @@ internal sealed class SharedRows
         Put(key, ShapeJson.RowOf(ReleasedShapeOf<T>()));
     }
 
-    public void Start<T>()
+    /// <returns>Why a version with the contract is refused, or null.</returns>
+    public string? Start<T>()
         where T : TypedStateMachine, new()
     {
         var machine = new T();
-        Apply(Prepare(machine, Upkeep.Register(new("1", ["1"], ["1"], static _ => false), long.MaxValue)));
+        var registration = new Registration(new("1", ["1"], ["1"], static _ => false), long.MaxValue);
+        Apply(Prepare(machine, registration.Step));
         Array.ForEach(machine.Schema.Indexes, index => Apply(Prepare(machine, Upkeep.Build(index))));
+        return registration.Refusal;
     }
 
     public void Run<T>(Func<T, object?> command)

@@ -66,6 +66,9 @@ internal abstract class HeldRows(Rows before, StateJson json)
         return _present;
     }
 
+    /// <summary>The JSON of a value when the command got it; null if the command has set or removed it.</summary>
+    protected byte[]? JsonBefore(RowKey key) => _held[key]?.Before;
+
     /// <summary>The changed rows with their JSON. A removed one has no object.</summary>
     protected List<(RowKey Key, Held? Held, byte[] Json)> Changed()
     {

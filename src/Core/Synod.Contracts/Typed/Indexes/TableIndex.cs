@@ -33,14 +33,33 @@ public sealed class TableIndex<T> : IDeclaration
 
     /// <summary>The rows between two values: <c>Range(10, 20)</c>, or <c>Range((show, 1), (show, 9))</c>.</summary>
     /// <param name="from">The first value; null for the beginning. Rows with null are in no range.</param>
-    /// <param name="to">The value before which the range ends; null for the end.</param>
+    /// <param name="to">
+    /// The value before which the range ends; null for the end. <c>Range((show, 5), (show, null))</c> ends with the
+    /// last row of that show.
+    /// </param>
     /// <exception cref="ArgumentException">A value does not have the type of its property.</exception>
     public RowRange<T> Range(object? from, object? to)
     {
         var index = _work.Schema.IndexOf(_format.Table, _kind, _properties);
-        return Between(
-            index, from is null ? IndexValue.First : ValuesOf(index, from, isBound: true),
-            to is null ? null : ValuesOf(index, to, isBound: true));
+        var start = from is null ? IndexValue.First : ValuesOf(index, from, isBound: true);
+        return Between(index, start, to is null ? null : EndOf(index, to, start));
+    }
+
+    /// <summary>Null is the lowest value. After the values that both bounds share, it can only mean no end.</summary>
+    private static string? EndOf(DeclaredIndex index, object to, string start)
+    {
+        var end = ValuesOf(index, to, isBound: true);
+        var shared = "";
+        for (var i = 0; to is ITuple tuple && i < tuple.Length; i++)
+        {
+            var next = shared + index.Properties[i].ValueOf(tuple[i], isBound: false);
+            if (i == tuple.Length - 1 || !start.StartsWith(next, StringComparison.Ordinal))
+            {
+                return tuple[i] is not null ? end : i == 0 ? null : RowSpan.After(shared);
+            }
+            shared = next;
+        }
+        return end;
     }
 
     private static string ValuesOf(DeclaredIndex index, object? values, bool isBound)

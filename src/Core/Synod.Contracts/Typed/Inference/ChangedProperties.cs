@@ -238,7 +238,8 @@ internal static class ChangedProperties
 
     private static string ReasonOf(PropertyRole role) => role switch
     {
-        PropertyRole.Calculated => "this version calculates the property. Give the calculated one another name",
+        PropertyRole.Calculated => "this version calculates the property. Give the calculated one another name, "
+            + "or give up the stored values with RowUpgrade.Remove",
         PropertyRole.GetOnly => "no setter for it",
         PropertyRole.Stored => "its accessors or the constructor would change it",
         _ => "this version would not write it again",

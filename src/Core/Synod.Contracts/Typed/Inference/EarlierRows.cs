@@ -78,7 +78,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
         PropertyModel.Of(value.Property, value.Owner.Place.Contract);
 
     private static StateFormatException Refusal(string reason) =>
-        new($"{reason} Let the setter keep its value, or add an upgrade that removes the stored values.");
+        new($"{reason} Let the setter keep its value, or give up the stored values with RowUpgrade.Remove.");
 
     /// <summary>An index has the JSON, so it would not find the row by the value that the application sees.</summary>
     private void RefuseIndexed(RowKey key, SkippedValue value)
@@ -120,7 +120,7 @@ internal sealed class EarlierRows(Rows before, StateJson json, StateSchema schem
         var mayOmit = format.Upgrades.Skip((int)row.Upgrades).All(static each => RowUpgrade.ShapeOf(each).From != null);
         try
         {
-            var values = SkippedIn(key, row, format, json, new RowWriters(TableHistory.Of(before, format, json), row));
+            var values = SkippedIn(key, row, format, json, codec.WritersOf(row, format));
             foreach (var value in values.Where(each => each.Json is not null || (mayOmit && !ModelOf(each).IsDerived)))
             {
                 // An existing index gets the value that the application sees, as in the release that has built it.

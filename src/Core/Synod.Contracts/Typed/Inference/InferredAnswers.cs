@@ -20,6 +20,7 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
             }
             var older = version == format.Version ? null : format.Downgrade(part.DeepClone(), version);
             return older is null || JsonNode.DeepEquals(format.Upgrade(older.DeepClone(), version), part)
+                || ReadsAgain(format, new(RowText.BytesOf(older), version), part)
                 ? older
                 : throw RowFormat.NeedsNewVersion($"The answer {format.Type.Name}");
         });
@@ -36,6 +37,13 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
         return (answer, json == stored ? enums : null);
     }
 
+    /// <summary>A removal also takes the result of a calculation with that name, which the type gives again.</summary>
+    private bool ReadsAgain(RowFormat format, Row older, JsonNode part) =>
+        format.Upgrades.Skip((int)older.Upgrades).Any(static upgrade => upgrade.Target is PropertyRemoval)
+        && _json.Inferred.IsSame(
+            _json.Inferred.Read(older, format.Type, format.Upgrades, "its older format", "").Value,
+            RowText.BytesOf(part), format.Type);
+
     /// <summary>The answer in the own formats; the same array if it has them.</summary>
     private byte[] Upgraded(byte[] stored, List<(string Format, uint Version)> versions, string what)
     {
@@ -51,6 +59,8 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
         public bool AreDescribed => note.AreDescribed;
 
         public bool TellApart(string unknown, string absent) => note.Has(absent);
+
+        public bool HaveData(string path, bool isNull) => !isNull && (!AreDescribed || Store(path));
 
         public bool Store(string path) => note.Store(path);
     }

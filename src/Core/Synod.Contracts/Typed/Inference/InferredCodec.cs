@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Synod.Contracts.Typed;
 
 /// <summary>
@@ -23,7 +25,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
     public override ReadValue Read(RowKey key, Row row, RowFormat format)
     {
         var read = json.Inferred.Read(
-            Known(key, row, format), format.Type, format.Upgrades, key, Remedy, WritersOf(row, format));
+            Known(key, row, format), format.Type, UpgradesOf(format), key, Remedy, WritersOf(row, format));
         foreach (var each in read.Enums)
         {
             Enums.Check(key, each);
@@ -37,7 +39,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
 
     /// <inheritdoc cref="InferredJson.UnknownIn"/>
     public List<UnknownMembers> UnknownIn(RowKey key, Row row, RowFormat format) =>
-        json.Inferred.UnknownIn(Known(key, row, format), format.Type, format.Upgrades, WritersOf(row, format));
+        json.Inferred.UnknownIn(Known(key, row, format), format.Type, UpgradesOf(format), WritersOf(row, format));
 
     /// <param name="key">The key.</param>
     /// <param name="format">The own format.</param>
@@ -59,7 +61,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
         }
         // A late row of the old format would be a misfit that searches and unique indexes no longer expect.
         depend?.Invoke(new(RowKey.Formats, format.Name));
-        var row = new Row(RowText.BytesOf(format.Downgrade(json.Stored.Parse(whole)!, version)), version);
+        var row = new Row(RowText.BytesOf(Downgrade(format, json.Stored.Parse(whole)!, version)), version);
         var again = Read(key, row, format);
         again.Enums.ForEach(value => Enums.Add(key, value)); // The older version must see a new member of an enum.
         return json.Inferred.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
@@ -74,6 +76,23 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
             shape with { Values = TypeShapes.OutlineOf(shape.Values) });
     }
 
+    public RowWriters WritersOf(Row row, RowFormat format) =>
+        new(TableHistory.Of(rows, format, json), row, rows, format);
+
+    /// <summary>A calculation can have the name of a removed property. Its result must not replace that data.</summary>
+    private static JsonNode Downgrade(RowFormat format, JsonNode value, uint version)
+    {
+        foreach (var upgrade in format.Upgrades.Skip((int)version).Reverse())
+        {
+            if (upgrade.Target is PropertyRemoval)
+            {
+                value = upgrade(value);
+            }
+            value = RowUpgrade.DowngradeOf(upgrade)!(value);
+        }
+        return value;
+    }
+
     /// <summary>The command depends on the absence. A second write would date the shape after its first rows.</summary>
     private void Store(RowKey key, TableShape shape)
     {
@@ -83,5 +102,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
         }
     }
 
-    private RowWriters WritersOf(Row row, RowFormat format) => new(TableHistory.Of(rows, format, json), row);
+    /// <summary>Only a command needs the removed values that older instances still use.</summary>
+    private Func<JsonNode, JsonNode>[] UpgradesOf(RowFormat format) =>
+        depend is null ? format.Upgrades : format.UpgradesIn(rows);
 }

@@ -39,7 +39,7 @@ internal sealed class InferredIndexedProperty : IndexedProperty
     public override IndexColumn Column { get; }
 
     public override bool IsUnchangedSince(int version) =>
-        _format.Upgrades.Skip(version).All(static upgrade => RowUpgrade.ShapeOf(upgrade).From is not null);
+        _format.Upgrades.Skip(version).All(static upgrade => !RowUpgrade.ShapeOf(upgrade).IsFunction);
 
     public override bool MayDifferIn(TableShape other)
     {
@@ -74,8 +74,9 @@ internal sealed class InferredIndexedProperty : IndexedProperty
         List<string> names = [_property.Name];
         foreach (var upgrade in format.Upgrades.Select(RowUpgrade.ShapeOf).Reverse())
         {
-            // The old name of a renamed property can be used again. Older rows then lack the new property.
-            names.Insert(0, names[0] == upgrade.To ? upgrade.From! : names[0] == upgrade.From ? "" : names[0]);
+            // The name of a renamed or removed property can be used again. Older rows then lack the new property.
+            var isReused = names[0] == upgrade.From || (upgrade.Removed is not null && upgrade.Covers($"$.{names[0]}"));
+            names.Insert(0, names[0] == upgrade.To ? upgrade.From! : isReused ? "" : names[0]);
         }
         return WithoutRepeatedEnd(names);
     }

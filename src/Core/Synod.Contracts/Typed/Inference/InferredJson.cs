@@ -48,15 +48,17 @@ internal sealed class InferredJson(StateJson plain, StoredJson stored, JsonSeria
             var isChanged = !isPresent;
             foreach (var place in places)
             {
-                if (UnknownMembers.TakeFrom(place) is { } taken)
+                var count = (place.Node as JsonObject)?.Count;
+                if (UnknownMembers.TakeDataFrom(place, writers) is { } taken)
                 {
                     (unknown ??= []).Add(
                         taken.RenameProblem(writers) is { } problem ? throw new JsonException(problem) : taken);
                 }
+                isChanged |= (place.Node as JsonObject)?.Count != count;
                 NarrowedTypes.Check(place);
                 isChanged |= ChangedProperties.Adapt(place, writers, unknown);
             }
-            json = isChanged || unknown is not null ? RowText.BytesOf(upgraded.Node) : row.Json;
+            json = isChanged ? RowText.BytesOf(upgraded.Node) : row.Json;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or ArgumentException)
         {
@@ -77,7 +79,8 @@ internal sealed class InferredJson(StateJson plain, StoredJson stored, JsonSeria
         var upgraded = new UpgradedJson(stored.Parse(row.Json), row.Upgrades, upgrades, hasEnums: false);
         return
         [
-            .. JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type)).Select(UnknownMembers.TakeFrom)
+            .. JsonPlace.AllOf(upgraded.Node, plain.ContractOf(type))
+                .Select(place => UnknownMembers.TakeDataFrom(place, writers))
                 .OfType<UnknownMembers>().Where(taken => taken.RenameProblem(writers) is null),
         ];
     }

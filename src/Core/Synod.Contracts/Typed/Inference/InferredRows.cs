@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Synod.Contracts.Typed;
 
 /// <summary>The objects that a command of a state without the contract has.</summary>
@@ -9,7 +11,11 @@ namespace Synod.Contracts.Typed;
 internal sealed class InferredRows(Rows before, StateJson json, StateSchema schema, InferredCodec codec, bool notesAll)
     : HeldRows(before, json)
 {
+    /// <summary>Leaves room in a transaction for names of enums and for older formats.</summary>
+    private const int CompletedBytesMax = TransactionBuilder.WritesBytesMax * 3 / 4;
+
     private readonly Rows _before = before;
+    private List<(RowKey Key, RowFormat Format)>? _incomplete;
     private ReadObjects? _read = notesAll ? new(json) : null;
     private EarlierRows? _earlier;
     private bool _hasSkipped;
@@ -17,8 +23,15 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
     /// <summary>Whether the heirs of unknown properties depend on objects that were not noted.</summary>
     public bool LacksNotes => _hasSkipped && _read is not null;
 
-    public override object? Load(RowKey key, RowFormat format, Row row) =>
-        Note(key, format, codec.Read(key, row, format));
+    public override object? Load(RowKey key, RowFormat format, Row row)
+    {
+        var value = Note(key, format, codec.Read(key, row, format));
+        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key)) && HasVaryingDefault(row, format))
+        {
+            (_incomplete ??= []).Add((key, format));
+        }
+        return value;
+    }
 
     public override object? Hold(RowKey key, RowFormat format, object? value) => Note(key, format, new(value, []));
 
@@ -51,6 +64,7 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
     /// <exception cref="StateFormatException">A value does not survive JSON, or may be a copy.</exception>
     public List<(RowKey Key, Row? Row)> Changes(Func<Rows, InferredRows> runOn)
     {
+        StoreVaryingDefaults();
         var changed = Verified();
         var whole = _read is { HasUnknown: true } ? WithUnknown(Parsed(changed), runOn) : null;
         if (_earlier is not null)
@@ -67,6 +81,35 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         changes.AddRange(codec.Changes);
         changes.AddRange(OwnRows);
         return changes;
+    }
+
+    private bool HasVaryingDefault(Row row, RowFormat format) =>
+        JsonPlace.AllOf(format.Upgrade(Json.Stored.Parse(row.Json)!, row.Upgrades), Json.ContractOf(format.Type))
+            .Exists(static place => place.Node is JsonObject && PropertyModel.AllOf(place.Contract)
+                .Any(model => place.StoredNameOf(model.Property) is null && model.HasVaryingDefault));
+
+    /// <summary>
+    /// An object does not show whether the command has assigned today's default. So its row counts as changed, as long
+    /// as the transaction has room. Otherwise a command that only reads a large table would fail.
+    /// </summary>
+    private void StoreVaryingDefaults()
+    {
+        if (_incomplete is null)
+        {
+            return;
+        }
+        var bytes = Changed().Sum(row => BytesOf(row.Key, row.Json)) + OwnRows.Sum(static own => own.Row?.Bytes ?? 0);
+        foreach (var (key, format) in _incomplete.Where(each => JsonBefore(each.Key) is not null))
+        {
+            bytes += BytesOf(key, JsonBefore(key)!);
+            if (bytes <= CompletedBytesMax)
+            {
+                base.Set(key, ValueOf(key)!, format, null);
+            }
+        }
+
+        // The stored row counts too, because its unknown properties are written again.
+        long BytesOf(RowKey key, byte[] own) => key.Bytes + own.Length + (_before.Find(key)?.Bytes ?? 0);
     }
 
     private void NoteIfShadowing(RowKey key, RowFormat format, List<UnknownMembers>? unknown)

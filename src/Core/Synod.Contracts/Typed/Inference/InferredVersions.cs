@@ -30,12 +30,24 @@ internal static class InferredVersions
         {
             var table = work.Rows.Of(format.Table);
             var hasRows = format.Part is null ? table.Count > 0 : table.Find(format.Part) is not null;
-            if (hasRows && TableHistory.Of(work.Rows, format, work.Json).DescribedSince is null)
+            if (hasRows && (TableHistory.Of(work.Rows, format, work.Json).DescribedSince is null
+                || OnlyDeletesProperties(format, work)))
             {
                 var key = TableShape.KeyOf(format, work.Json);
                 work.Reads.Add(key); // A command can store it meanwhile, and its revision must then stay.
                 work.Put(key, ShapeJson.RowOf(TableShape.Of(format, work.Json)));
             }
         }
+    }
+
+    /// <summary>Without the shape of such a version, the next new property would look like a rename.</summary>
+    private static bool OnlyDeletesProperties(RowFormat format, UnitOfWork work)
+    {
+        var own = TableShape.Of(format, work.Json);
+        return work.Rows.Find(TableShape.KeyOf(format, work.Json)) is null
+            && TableShape.StoredIn(work.Rows, format.Name).Any(each => each.Version == own.Version && HasAll(each));
+
+        bool HasAll(TableShape earlier) => own.Checksum
+            == (earlier with { Values = Array.FindAll(earlier.Values, each => own.Find(each.Path) != null) }).Checksum;
     }
 }

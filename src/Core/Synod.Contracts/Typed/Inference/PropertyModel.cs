@@ -15,6 +15,7 @@ internal sealed class PropertyModel
     private static readonly ConditionalWeakTable<JsonPropertyInfo, PropertyModel> s_known = [];
 
     private readonly JsonIgnoreCondition _condition;
+    private StrongBox<bool>? _hasVaryingDefault;
 
     private PropertyModel(JsonPropertyInfo property, JsonTypeInfo owner)
     {
@@ -60,6 +61,9 @@ internal sealed class PropertyModel
     /// <summary>What a row without the property reads, as far as the type alone shows that.</summary>
     public AbsentValue Absent => field ??= AbsentValue.Probe(this);
 
+    /// <summary>Whether a row that lacks the property can read another value tomorrow.</summary>
+    public bool HasVaryingDefault => (_hasVaryingDefault ??= new(FindVaryingDefault())).Value;
+
     /// <summary>Generated code sets such a property to null or 0 if it is absent, whatever its initializer.</summary>
     public bool IsInit => Property.AssociatedParameter is { IsMemberInitializer: true };
 
@@ -82,7 +86,7 @@ internal sealed class PropertyModel
     /// <summary>Null if it has the format of the context.</summary>
     public JsonNumberHandling? OwnNumbers => Property.NumberHandling ?? Owner.NumberHandling;
 
-    private bool OmitsNull =>
+    public bool OmitsNull =>
         _condition is JsonIgnoreCondition.WhenWritingDefault or JsonIgnoreCondition.WhenWritingNull;
 
     private bool HasPrivateSetter => Setter is { IsPublic: false } && _condition != JsonIgnoreCondition.WhenReading
@@ -118,6 +122,12 @@ internal sealed class PropertyModel
     private static bool WritesAllFields(JsonTypeInfo owner) =>
         owner.Properties.Where(static each => StateJson.FieldOf(each) is not null).ToList() is [_, ..] withField
         && withField.TrueForAll(static each => each.Get is not null);
+
+    /// <summary>A native application cannot read its code, so each initializer of it can vary.</summary>
+    private bool FindVaryingDefault() => Role == PropertyRole.Stored && !MayBeOmitted && Field is not null
+        && (RuntimeFeature.IsDynamicCodeSupported
+            ? VaryingProperty.IsInitializedByInput(Field, Owner)
+            : Absent.Kind != Absence.Zero && Property.AssociatedParameter is not { IsMemberInitializer: false });
 
     private PropertyRole FindRole()
     {

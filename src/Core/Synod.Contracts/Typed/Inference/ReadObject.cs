@@ -24,6 +24,9 @@ internal sealed class ReadObject(RowKey key, JsonObject json, JsonTypeInfo contr
 
     public string Path { get; } = json.GetPath();
 
+    /// <summary>Its <see cref="JsonPlace.Path"/>, if it has unknown properties.</summary>
+    public string? Pattern { get; init; }
+
     public JsonTypeInfo Contract => contract;
 
     public JsonObject Members => members;
@@ -58,8 +61,13 @@ internal sealed class ReadObject(RowKey key, JsonObject json, JsonTypeInfo contr
 
     public StateFormatException Uncertain(Exception? cause = null) => new(
         $"{key} has {Path}.{members.First().Key}, which this version of {contract.Type.Name} lacks. "
-        + "The command copies or replaces that object, and it is not certain where the property belongs. Run it on "
-        + "the newer version of the application, or read, remove and add in separate commands.", cause);
+        + "The command copies or replaces that object, and it is not certain where the property belongs. "
+        + RemedyFor(members.First().Key), cause);
+
+    private string RemedyFor(string name) => PropertyRemoval.IsHidden(name)
+        ? "The command works when all members of the cluster have that RowUpgrade.Remove."
+        : "Run it on the newer version of the application, or read, remove and add in separate commands. If you have "
+            + $"deleted the property, add {RowUpgrade.RemoverOf($"{Pattern}.{name}")} to its table.";
 
     private static JsonArray? OuterListOf(JsonNode node) =>
         node.Parent is { } parent ? OuterListOf(parent) ?? parent as JsonArray : null;

@@ -37,7 +37,11 @@ internal sealed class ReadObjects(StateJson json)
                 var own = rest.GetValueOrDefault(part.Json.GetPath());
                 own = part.IsInSet && !JsonNode.DeepEquals(own?.Place.Node, part.Json) ? null : own;
                 _ = own is not null && rest.Remove(part.Json.GetPath());
-                All.Add(new(key, part.Json, part.Contract, own?.Members ?? []) { Texts = part.Texts });
+                All.Add(new(key, part.Json, part.Contract, own?.Members ?? [])
+                {
+                    Texts = part.Texts,
+                    Pattern = own?.Place.Path,
+                });
                 _byInstance.AddOrUpdate(part.Value, All[^1]);
                 foreach (var text in part.Texts.OfType<string>())
                 {
@@ -49,6 +53,7 @@ internal sealed class ReadObjects(StateJson json)
             new ReadObject(key, each.Place.Node.AsObject(), each.Place.Contract, each.Members)
             {
                 IsHidden = value is not null,
+                Pattern = each.Place.Path,
             }));
     }
 

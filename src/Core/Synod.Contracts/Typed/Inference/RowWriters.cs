@@ -9,11 +9,14 @@ internal interface IWriters
     /// <summary>Whether the same JSON can have another meaning in the present type.</summary>
     bool AreAmbiguous => false;
 
-    /// <summary>Whether a version has had both paths, so that the second is no new name of the first.</summary>
-    bool HaveBoth(string unknown, string absent);
+    /// <summary>Whether the versions show that the second path is no new name of the first.</summary>
+    bool TellApart(string unknown, string absent);
 
     /// <summary>Whether the value at a path can be data, and not only the result of a calculation.</summary>
     bool Store(string path);
+
+    /// <summary>Whether a value that the present type lacks must be kept.</summary>
+    bool HaveData(string path, bool isNull);
 
     /// <summary>Whether a version is known to store a path with the compiler's getter.</summary>
     bool HavePlainGetter(string path) => false;
@@ -35,15 +38,41 @@ internal interface IWriters
 }
 
 /// <summary>The writers of a row, by the shapes that are stored for its table.</summary>
-internal sealed class RowWriters(TableHistory history, Row row) : IWriters
+internal sealed class RowWriters(TableHistory history, Row row, Rows rows, RowFormat format) : IWriters
 {
     /// <summary>A row without a stamp is of the running transaction, or of an import.</summary>
     public bool AreDescribed => row.Stamp == 0 || row.Stamp >= history.DescribedSince;
 
     public bool AreAmbiguous => history.IsAmbiguous;
 
-    public bool HaveBoth(string unknown, string absent) =>
-        history.Shapes.Any(shape => shape.Find(unknown) is not null && shape.Find(absent) is not null);
+    public bool TellApart(string unknown, string absent) =>
+        history.Shapes.Any(shape => shape.Find(unknown) is not null && shape.Find(absent) is not null)
+        || history.WasDeletedBefore(unknown, absent) || history.IsRemovedLater(absent);
+
+    /// <summary>The result of a calculation is no data. Neither is a null of a property that no member has.</summary>
+    public bool HaveData(string path, bool isNull)
+    {
+        if (PropertyRemoval.IsHidden(path) && format.WrittenVersionIn(rows) == format.Version)
+        {
+            return false; // Its object has come from a table whose removal was not yet in force.
+        }
+        List<ValueShape> recorded = [.. history.At(path, row)];
+        if (!isNull && !recorded.Exists(static value => value.IsCalculated))
+        {
+            return true;
+        }
+        // A version with the contract records its properties only in the catalog.
+        recorded.AddRange(
+            (Catalog.In(rows, format.Name)?.Formats ?? []).SelectMany(all => all.Where(value => value.Path == path)));
+        List<ValueShape> running = [.. history.InMembers(path, rows)];
+        var isResult = recorded.Count > 0 && recorded.TrueForAll(static value => value.IsCalculated)
+            && running.TrueForAll(static value => value.Role == PropertyRole.Calculated)
+            && !history.LacksRole(path, row);
+        // A version that returns after a rollback would read its default in place of the null.
+        var isEmpty = isNull && running.Count == 0
+            && recorded.TrueForAll(static value => value is { Absent: not Absence.Initial, Default: null or "null" });
+        return !isResult && !isEmpty;
+    }
 
     /// <summary>The shapes of 0.3.0 count only if they agree, because that release lets a role change.</summary>
     public bool Store(string path)

@@ -76,9 +76,9 @@ internal sealed class TableHistory
     /// <summary>What the versions that can have written a row have at a path.</summary>
     public IEnumerable<ValueShape> At(string path, Row row)
     {
-        // A function ends what the earlier formats had. A rename does not.
+        // A function ends what the earlier formats had. A rename or a removal does not.
         var first = row.Upgrades;
-        while (first > 0 && _upgrades[first - 1].From is not null)
+        while (first > 0 && !_upgrades[first - 1].IsFunction)
         {
             first--;
         }
@@ -93,6 +93,22 @@ internal sealed class TableHistory
     public bool LacksRole(string path, Row row) =>
         (row.Stamp > 0 && Array.TrueForAll(_entries, each => each.Stamp > row.Stamp))
         || At(path, row).Any(static value => value.Role == PropertyRole.Unknown);
+
+    /// <summary>What the versions that the members run have at a path.</summary>
+    public IEnumerable<ValueShape> InMembers(string path, Rows rows) => InstanceShape.AllIn(rows)
+        .Select(each => each.Shape.Find(_name)?.WithNamesOf(_upgrades).Find(path)).OfType<ValueShape>();
+
+    /// <summary>Whether the version after the last one with a property has had neither it nor another one.</summary>
+    public bool WasDeletedBefore(string deleted, string added)
+    {
+        var last = _entries.Where(each => each.Renamed.Find(deleted) is not null).Max(static e => (ulong?)e.Stamp);
+        return _entries.Where(each => each.Stamp > last).MinBy(static each => each.Stamp) is { Renamed: var next }
+            && next.Find(added) is null && next.Find(RowPath.ParentOf(added)) is not null;
+    }
+
+    /// <summary>Whether a newer version declares the removal of a path.</summary>
+    public bool IsRemovedLater(string path) => _entries.SelectMany(each => each.Stored.Upgrades.Skip(_upgrades.Length))
+        .Any(upgrade => upgrade.Removed is not null && upgrade.Covers(path));
 
     private sealed record Entry(TableShape Stored, TableShape Renamed, ulong Stamp);
 }

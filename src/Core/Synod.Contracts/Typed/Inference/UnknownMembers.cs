@@ -40,6 +40,20 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
         return members.Count == 0 ? null : new(place, members);
     }
 
+    /// <summary>Takes them out of an object, and returns those that are data; null if none is.</summary>
+    public static UnknownMembers? TakeDataFrom(JsonPlace place, IWriters? writers)
+    {
+        var taken = TakeFrom(place);
+        foreach (var (name, value) in taken?.Members.ToList() ?? [])
+        {
+            if (writers?.HaveData($"{place.Path}.{name}", value is null) == false)
+            {
+                taken!.Members.Remove(name);
+            }
+        }
+        return taken is { Members.Count: > 0 } ? taken : null;
+    }
+
     public void PutBack()
     {
         foreach (var (name, value) in Members)
@@ -58,10 +72,12 @@ internal sealed record UnknownMembers(JsonPlace Place, JsonObject Members)
         where !absent.IsExtensionData && Place.StoredNameOf(absent) is null
         let role = PropertyModel.Of(absent, Place.Contract).Role
         from unknown in Members
+        where !PropertyRemoval.IsHidden(unknown.Key)
         where role == PropertyRole.Stored || (role is PropertyRole.Calculated or PropertyRole.GetOnly
             && writers is { AreDescribed: true } && writers.Store($"{Place.Path}.{unknown.Key}"))
         where Place.Contract.Properties.All(ignored => ignored.Name != unknown.Key)
-        where writers?.HaveBoth($"{Place.Path}.{unknown.Key}", $"{Place.Path}.{absent.Name}") != true
+        where writers?.TellApart($"{Place.Path}.{unknown.Key}", $"{Place.Path}.{absent.Name}") != true
         select $"It has {Place.Path}.{unknown.Key} and lacks {Place.Path}.{absent.Name}. A renamed property needs "
-            + $"{RowUpgrade.RenamerIn(Place.Path)}, and a removed one an upgrade that removes it.").FirstOrDefault();
+            + $"{RowUpgrade.RenamerIn(Place.Path)}, and a removed one "
+            + $"{RowUpgrade.RemoverOf($"{Place.Path}.{unknown.Key}")}.").FirstOrDefault();
 }

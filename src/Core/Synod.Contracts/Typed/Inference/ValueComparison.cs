@@ -40,7 +40,8 @@ internal static class ValueComparison
     public static string? ConflictWithout(this ValueShape own, ValueShape parent) => own switch
     {
         { IsRequired: true } => $"only one version has {own.Path}, and it has no default",
-        { Type: ValueShape.Subtype } => $"only one version has {own.Path}",
+        { Type: ValueShape.Subtype } => $"only one version has the subtype {own.Path}, and the other refuses rows "
+            + "with it; deploy a new subtype before you store it, and pass allowNewEnumMembers",
         { Absent: Absence.Refused } => $"only one version has {own.Path}, and its default is not certain",
         { Role: PropertyRole.GetOnly } => $"only one version has {own.Path}, and it has no setter",
         _ when parent.Detail == ValueShape.WithReferences =>

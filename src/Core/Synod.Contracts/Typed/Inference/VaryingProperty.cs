@@ -36,6 +36,11 @@ internal static class VaryingProperty
         return s_known.GetOrAdd(property, static (each, contract) => new(Varies(each, contract)), owner).Value;
     }
 
+    /// <summary>Whether the value that the constructor gives a field varies.</summary>
+    public static bool IsInitializedByInput(FieldInfo field, JsonTypeInfo owner) =>
+        owner.ConstructorAttributeProvider is ConstructorInfo constructor
+        && ReachedFrom(constructor, owner.Type, [field]) is var used && used.Contains(field) && used.Exists(IsInput);
+
     private static bool HasNumber(JsonNode? json) => json switch
     {
         JsonArray items => items.Any(HasNumber),

@@ -33,7 +33,8 @@ internal sealed partial class StateJson
         {
             TypeInfoResolver = hasContract
                 ? types.WithAddedModifier(PlainData.Adjust).WithAddedModifier(Guard)
-                : types.WithAddedModifier(Guard).WithAddedModifier(PropertyModel.AdjustSetters),
+                : types.WithAddedModifier(Guard).WithAddedModifier(PropertyModel.AdjustSetters)
+                    .WithAddedModifier(Calculation.OmitFailures),
             // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,

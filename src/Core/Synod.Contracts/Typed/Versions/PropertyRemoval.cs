@@ -8,7 +8,7 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 internal sealed class PropertyRemoval(string path, JsonNode? standIn) : TwoWayUpgrade
 {
-    private const string Suffix = " (removed)";
+    public const string Suffix = " (removed)";
 
     public override UpgradeShape Shape { get; } = new(true, Removed: path, StandIn: standIn?.ToJsonString());
 

@@ -64,6 +64,9 @@ public static class RowUpgrade
         _ => $"RowUpgrade.Convert(\"{RowPath.Shown(path)}\", ...)",
     };
 
+    /// <summary>The call that removes the property at a path.</summary>
+    internal static string RemoverOf(string path) => new UpgradeShape(Removed: RowPath.Shown(path)).ToString();
+
     /// <summary>The method that renames a property of the object with this path.</summary>
     internal static string RenamerIn(string path) => $"RowUpgrade.{(path == "$" ? nameof(Rename) : nameof(TwoWay))}";
 

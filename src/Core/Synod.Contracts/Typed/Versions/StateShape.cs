@@ -65,8 +65,8 @@ public sealed class StateShape
     /// <inheritdoc cref="ConflictsWith(StateShape)"/>
     /// <param name="other">The earlier version.</param>
     /// <param name="allowNewEnumMembers">
-    /// Accepts the members that this version adds to enums. Store none of them while the earlier version runs, because
-    /// it refuses such a row. A removed, renamed or renumbered member is still a conflict.
+    /// Accepts the subtypes and the members of enums that this version adds. Store none of them while the earlier
+    /// version runs, because it refuses such a row. A removed, renamed or renumbered one is still a conflict.
     /// </param>
     public IReadOnlyList<string> ConflictsWith(StateShape other, bool allowNewEnumMembers)
     {

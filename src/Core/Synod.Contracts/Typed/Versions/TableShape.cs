@@ -53,10 +53,18 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
     public ValueShape? Find(string path) => Array.Find(Values, value => value.Path == path);
 
     /// <summary>This shape with the paths that it has in a version with more or fewer renames.</summary>
+    /// <remarks>A further <see cref="PropertyRemoval"/> gives its property the hidden name.</remarks>
     public TableShape WithNamesOf(UpgradeShape[] upgrades) => Upgrades.Skip(upgrades.Length).Reverse()
-        .Select(static undone => undone with { From = undone.To, To = undone.From })
-        .Concat(upgrades.Skip(Upgrades.Length)).Where(static upgrade => upgrade.From is not null)
-        .Aggregate(this, static (shape, rename) => shape.With(rename));
+        .Select(static undone => new UpgradeShape(From: undone.To, To: undone.From))
+        .Concat(upgrades.Skip(Upgrades.Length)).Where(static upgrade => !upgrade.IsFunction)
+        .Aggregate(this, static (shape, upgrade) => upgrade.From is null ? shape.Hiding(upgrade) : shape.With(upgrade));
+
+    private TableShape Hiding(UpgradeShape removal) => this with
+    {
+        Values = Array.ConvertAll(Values, value => RowPath.Match(value.Path, removal.Pattern) is { } removed
+            ? value with { Path = value.Path.Insert(removed.Length, PropertyRemoval.Suffix) }
+            : value),
+    };
 
     private TableShape With(UpgradeShape rename) => this with
     {
