@@ -91,7 +91,35 @@ public sealed class StoredApplicationTests : IDisposable
         await StoredParcels.AssertContinuesAsync(node.StateMachine<StoredParcels>("parcels"));
     }
 
-    private static async Task RunAsync(string directory, int format, Func<SynodNode[], Task> use)
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(5)]
+    [InlineData(6)]
+    [InlineData(7)]
+    public async Task The_typed_states_open_under_the_contract(int format)
+    {
+        await UnpackAsync(format);
+        await RunAsync(_directory, format, nodes => MovedStates.AssertWholeAsync(nodes[0], format), MovedStates.AddTo);
+    }
+
+    private static void AddReleasedStates(SynodNodeOptions options, int format)
+    {
+        if (format > 4)
+        {
+            options.AddStateMachine<StoredBills>("bills");
+        }
+        if (format > 5)
+        {
+            options.AddStateMachine<StoredSeats>("seats");
+        }
+        if (format > 6)
+        {
+            options.AddStateMachine<StoredParcels>("parcels");
+        }
+    }
+
+    private static async Task RunAsync(
+        string directory, int format, Func<SynodNode[], Task> use, Action<SynodNodeOptions, int>? addStates = null)
     {
         var nodes = await Task.WhenAll(Enumerable.Range(1, 3).Select(number =>
         {
@@ -102,18 +130,7 @@ public sealed class StoredApplicationTests : IDisposable
                 RequestTimeout = TimeSpan.FromMinutes(1),
                 StartTimeout = TimeSpan.FromMinutes(2),
             }.AddStateMachine<Counter>("counter");
-            if (format > 4)
-            {
-                options.AddStateMachine<StoredBills>("bills");
-            }
-            if (format > 5)
-            {
-                options.AddStateMachine<StoredSeats>("seats");
-            }
-            if (format > 6)
-            {
-                options.AddStateMachine<StoredParcels>("parcels");
-            }
+            (addStates ?? AddReleasedStates)(options, format);
             for (var i = 0; i < options.StateMachines.Count; i++)
             {
                 options.StateMachines[i] = options.StateMachines[i] with

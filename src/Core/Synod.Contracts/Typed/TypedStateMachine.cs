@@ -60,8 +60,8 @@ public abstract class TypedStateMachine : IStateMachine
     /// <summary>The present rows. Any thread may ask.</summary>
     internal Rows Rows => _store.Rows;
 
-    /// <summary>Whether the release 0.2.0 could not open the files of this replica.</summary>
-    internal bool NeedsIndexFormat => _store.HasSeenIndexFormat || Rows.HasIndexes;
+    /// <summary>The format of a data directory that has the files of this replica; null for any.</summary>
+    internal int? DirectoryFormat => RowStore.DirectoryFormatOf(_store.SeenFormat);
 
     private UnitOfWork Work => _work ?? throw new InvalidOperationException(
         $"The tables of {GetType().Name} exist only in Apply and in ReadAsync. Declare them with =>, not with =.");

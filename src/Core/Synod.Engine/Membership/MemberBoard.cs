@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
+using Synod.Storage.Identity;
 
 namespace Synod.Engine.Membership;
 
@@ -20,6 +21,7 @@ public sealed class MemberBoard
     private volatile uint _recentLeader;
     private volatile bool _isStopping;
     private volatile bool _wantsValueFormat;
+    private int _wantedFormat;
     private volatile bool _awaitsValueFormat;
     private volatile bool _hasValueFormat;
     private readonly Action _wakeCore;
@@ -65,19 +67,8 @@ public sealed class MemberBoard
         set => _hasValueFormat = value;
     }
 
-    /// <summary>See <see cref="RequestFormat6"/>.</summary>
-    internal bool WantsHorizonFormat
-    {
-        get => Volatile.Read(ref field);
-        private set => Volatile.Write(ref field, value);
-    }
-
-    /// <summary>See <see cref="RequestFormat7"/>.</summary>
-    internal bool WantsPatchFormat
-    {
-        get => Volatile.Read(ref field);
-        private set => Volatile.Write(ref field, value);
-    }
+    /// <summary>The highest format that <see cref="RequestFormat"/> has got, or 0.</summary>
+    internal int WantedFormat => Volatile.Read(ref _wantedFormat);
 
     /// <summary>Whether the identity file durably has format 7.</summary>
     internal bool HasPatchFormat
@@ -274,24 +265,22 @@ public sealed class MemberBoard
     }
 
     /// <summary>Moves the data directory to format 6. No journal waits, and a failure stops nothing.</summary>
-    public void RequestFormat6()
+    public void RequestFormat6() => RequestFormat(DirectoryText.HorizonsFormatVersion);
+
+    /// <summary>Moves the data directory to a format from 5 on. No journal waits; a failure stops nothing.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">There is no such format.</exception>
+    public void RequestFormat(int format)
     {
-        if (!WantsHorizonFormat)
+        ArgumentOutOfRangeException.ThrowIfLessThan(format, DirectoryText.ValuesFormatVersion);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(format, DirectoryText.LastFormatVersion);
+        for (var wanted = WantedFormat; wanted < format; wanted = WantedFormat)
         {
-            WantsHorizonFormat = true;
+            Interlocked.CompareExchange(ref _wantedFormat, format, wanted);
             _wakeCore();
         }
     }
 
-    /// <summary>Moves the data directory to format 7. No journal waits, and a failure stops nothing.</summary>
-    internal void RequestFormat7()
-    {
-        if (!WantsPatchFormat)
-        {
-            WantsPatchFormat = true;
-            _wakeCore();
-        }
-    }
+    internal void RequestFormat7() => RequestFormat(DirectoryText.PatchesFormatVersion);
 
     /// <summary>In group 0: sets the other stores that this node holds. One thread at a time may call it.</summary>
     public void Report(IReadOnlyList<StoreStatus> stores)

@@ -73,8 +73,7 @@ internal sealed class OwnMembership
     private bool NeedsLaterFormat => IsActive
         && ((_node.Members.AwaitsValueFormat && !Record.HasValueFiles) || (WantsLaterFormat && _formatRetryAt is null));
 
-    private bool WantsLaterFormat => (_node.Members.WantsHorizonFormat && !Record.HasHorizons)
-        || (_node.Members.WantsPatchFormat && !Record.HasPatches)
+    private bool WantsLaterFormat => _node.Members.WantedFormat > Record.DataFormat
         || (_node.Members.WantsValueFormat && !Record.HasValueFiles);
 
     /// <summary>The configuration of slot 0, as far as the directory and the settings tell.</summary>
@@ -158,7 +157,7 @@ internal sealed class OwnMembership
         RaiseFormat(now);
 
         _node.Members.HasValueFormat = Record.HasValueFiles;
-        _node.Members.HasPatchFormat = Record.HasPatches;
+        _node.Members.HasPatchFormat = Record.DataFormat >= DirectoryText.PatchesFormatVersion;
         if (!IsActive && Record.Active)
         {
             Activate(list);
@@ -183,10 +182,8 @@ internal sealed class OwnMembership
         }
         if (NeedsLaterFormat && _directory.Fault is null)
         {
-            var hasPatches = Record.HasPatches || _node.Members.WantsPatchFormat;
-            var hasHorizons = hasPatches || Record.HasHorizons || _node.Members.WantsHorizonFormat;
             _directory.BeginSave(
-                Record with { HasValueFiles = true, HasHorizons = hasHorizons, HasPatches = hasPatches },
+                Record.WithFormat(Math.Max(_node.Members.WantedFormat, DirectoryText.ValuesFormatVersion)),
                 canWait: !_node.Members.AwaitsValueFormat);
             _directory.Turn();
         }

@@ -40,12 +40,27 @@ public sealed record DirectoryRecord(
     /// <summary>Whether the registers may have horizons: format 6. It includes format 5.</summary>
     public bool HasHorizons { get; init; }
 
-    /// <summary>Whether the journals of registers may have patches: format 7. It includes format 6.</summary>
-    internal bool HasPatches { get; init; }
+    /// <summary>The format that the data needs, from 5 on; otherwise 0. A format includes all earlier ones.</summary>
+    internal int DataFormat => FormatAfterHorizons
+        ?? (HasHorizons ? DirectoryText.HorizonsFormatVersion : HasValueFiles ? DirectoryText.ValuesFormatVersion : 0);
+
+    private int? FormatAfterHorizons { get; init; }
 
     /// <summary>The record of a new directory.</summary>
     public static DirectoryRecord Fresh(DataIdentity identity, ulong clusterId, NodeId node, string name) =>
         new(identity, clusterId, node, name, false, false, []);
+
+    /// <summary>This record with at least that <see cref="DataFormat"/>.</summary>
+    internal DirectoryRecord WithFormat(int format)
+    {
+        var highest = Math.Max(format, DataFormat);
+        return this with
+        {
+            HasValueFiles = highest >= DirectoryText.ValuesFormatVersion,
+            HasHorizons = highest >= DirectoryText.HorizonsFormatVersion,
+            FormatAfterHorizons = highest > DirectoryText.HorizonsFormatVersion ? highest : null,
+        };
+    }
 }
 
 /// <summary>This node must not use the data directory. The message is one line for the operator.</summary>

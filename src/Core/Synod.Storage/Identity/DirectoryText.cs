@@ -37,6 +37,12 @@ internal static class DirectoryText
     internal const int PatchesFormatVersion = 7;
 
     /// <summary>
+    /// The format from the first index on an inner property of a typed row on. It has the lines of format 4. The
+    /// release 0.4.0 refuses it.
+    /// </summary>
+    internal const int LastFormatVersion = 8;
+
+    /// <summary>
     /// The format of the first build, which is still read. To upgrade a directory, only the identity file is rewritten,
     /// because each journal record and each snapshot contains its own format.
     /// </summary>
@@ -60,10 +66,7 @@ internal static class DirectoryText
         Check.That(record.Name.Length <= NameCharactersMax && !record.Name.Any(char.IsControl));
         var text = new StringBuilder();
         var hasChanged = record.Incarnation != Configuration.FirstIncarnation || !record.MemberList.IsEmpty;
-        var format = record.HasPatches ? PatchesFormatVersion
-            : record.HasHorizons ? HorizonsFormatVersion
-            : record.HasValueFiles ? ValuesFormatVersion
-            : hasChanged ? MembershipFormatVersion : FormatVersion;
+        var format = Math.Max(record.DataFormat, hasChanged ? MembershipFormatVersion : FormatVersion);
         Line(text, $"{Title}, format {format}");
         Line(text, $"serial {serial}");
         Line(text, $"identity {record.Identity}");
@@ -95,27 +98,21 @@ internal static class DirectoryText
             return Verdict.Damaged;
         }
         var lines = text[..last].Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        var isFirstFormat = lines.Length > 0 && lines[0] == $"{Title}, format {FirstFormatVersion}";
-        var hasPatches = lines.Length > 2 && lines[0] == $"{Title}, format {PatchesFormatVersion}";
-        var hasHorizons = hasPatches || (lines.Length > 2 && lines[0] == $"{Title}, format {HorizonsFormatVersion}");
-        var hasValueFiles = hasHorizons || (lines.Length > 2 && lines[0] == $"{Title}, format {ValuesFormatVersion}");
-        var hasChanged =
-            hasValueFiles || (lines.Length > 2 && lines[0] == $"{Title}, format {MembershipFormatVersion}");
-        if (!isFirstFormat && !hasChanged && (lines.Length == 0 || lines[0] != $"{Title}, format {FormatVersion}"))
+        var format = Enumerable.Range(FirstFormatVersion, LastFormatVersion)
+            .FirstOrDefault(known => lines.FirstOrDefault() == $"{Title}, format {known}");
+        var hasChanged = format >= MembershipFormatVersion && lines.Length > 2;
+        if (!hasChanged && format is not (FirstFormatVersion or FormatVersion))
         {
             return Verdict.OtherFormat;
         }
         try
         {
-            record = !hasChanged ? Parse(lines, out serial) : Parse(lines[..^2], out serial) with
+            record = !hasChanged ? Parse(lines, out serial) : Parse(lines[..^2], out serial).WithFormat(format) with
             {
                 Incarnation = uint.Parse(After(lines[^2], "incarnation "), CultureInfo.InvariantCulture),
                 MemberList = Convert.FromBase64String(After(lines[^1], "list ")),
-                HasValueFiles = hasValueFiles,
-                HasHorizons = hasHorizons,
-                HasPatches = hasPatches,
             };
-            return isFirstFormat ? Verdict.FirstFormat : Verdict.Intact;
+            return format == FirstFormatVersion ? Verdict.FirstFormat : Verdict.Intact;
         }
         catch (FormatException)
         {

@@ -132,7 +132,9 @@ internal sealed class NewDirectory
 
     public IDataFiles OpenBelow(string name) => Machine.Files.Lock(Path.Combine(Files.Path, name));
 
-    public void RequireFormat5() => Record = Record with { HasValueFiles = true };
+    public void RequireFormat5() => RequireFormat(DirectoryText.ValuesFormatVersion);
+
+    public void RequireFormat(int format) => Record = Record.WithFormat(format);
 
     /// <summary>A record for a log with a directory of its own.</summary>
     public DirectoryRecord NewRecord() => NodeDirectory.NewRecord(Machine, _settings);

@@ -153,9 +153,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             }
         }
         replica = state.Requests.Replica ?? replica;
-        if (replica.NeedsIndexFormat)
+        if (replica.DirectoryFormat is { } directoryFormat)
         {
-            host.Store.Membership.RequestFormat6();
+            host.Store.Membership.RequestFormat(directoryFormat);
         }
         if (mayWait && WritesOlderFormat(replica)
             && _view.Members.All.Except(replica.Rows.Of(RowKey.Instances).Keys).Any())

@@ -38,8 +38,8 @@ internal sealed class RowStore
     /// <summary>Any thread may read it.</summary>
     public Rows Rows { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = Rows.Empty;
 
-    /// <summary>Whether the log since the start has had a transaction that the release 0.2.0 cannot apply.</summary>
-    public bool HasSeenIndexFormat { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    /// <summary>The highest format of the snapshot that it was built from, and of the transactions since.</summary>
+    public byte SeenFormat { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     public PreparedIndexes Prepared { get; } = new();
 
@@ -48,10 +48,21 @@ internal sealed class RowStore
 
     public static ISnapshotBuilder Build(Func<RowStore, IStateMachine> finish) => new Builder(finish);
 
+    /// <summary>The format that a data directory needs for such transactions and snapshots; null for any.</summary>
+    public static int? DirectoryFormatOf(byte format) => format switch
+    {
+        IndexFormat => 6,
+        InnerIndexFormat => 8,
+        _ => null,
+    };
+
+    /// <summary>Whether a slice begins the snapshot of a typed state.</summary>
+    public static bool IsFirstSlice(ReadOnlyMemory<byte> slice) => new ByteReader(slice).U64() == Cursor.Mark;
+
     /// <returns>Whether the transaction is committed.</returns>
     public bool Apply(Transaction next, ChangeLog log)
     {
-        HasSeenIndexFormat |= next.Format >= IndexFormat;
+        SeenFormat = Math.Max(SeenFormat, next.Format);
         var mustYield = next.Writer != _priority.Writer && next.Conflicts < _priority.Conflicts;
         var holds = next.HoldsIn(Rows);
         if (mustYield)
@@ -211,6 +222,7 @@ internal sealed class RowStore
             foreach (var (_, definition) in _store.Rows.Of(RowKey.Indexes).Between(null, null))
             {
                 _store.Rows = _store.Rows.WithIndex(definition, exists: true);
+                _store.SeenFormat = Math.Max(_store.SeenFormat, IndexDefinition.FormatOf(definition));
             }
             return Taken > 0 ? finish(_store) : null;
         }

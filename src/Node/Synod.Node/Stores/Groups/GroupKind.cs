@@ -81,8 +81,8 @@ internal sealed class GroupKind : StoreKind
     public override void Restore(StoreName store, ArchiveReader archive, NewDirectory directory)
     {
         var label = LogPart.ReadLabel(archive, directory.SkippedRevisions);
-        Add(directory, store, label.Slot,
-            (options, write) => FirstSnapshot.Write(options, label, LogPart.SlicesOf(archive), write));
+        var slices = new RestoredSlices(LogPart.SlicesOf(archive), label.FormatVersion, directory);
+        Add(directory, store, label.Slot, (options, write) => FirstSnapshot.Write(options, label, slices, write));
     }
 
     /// <summary>The numbers of a group are its slots, or they jump as far as the slots.</summary>
