@@ -86,6 +86,7 @@
   - href: reference/lock-keys-and-lease-times.md
   - href: reference/discovery-in-detail.md
   - href: reference/typed-state-in-detail.md
+  - href: reference/states-without-the-contract.md
   - href: reference/files-and-edits-of-rows.md
   - href: reference/a-state-machine-with-its-own-bytes.md
   - href: reference/the-codec-of-the-paxos-library.md
