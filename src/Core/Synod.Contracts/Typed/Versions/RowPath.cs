@@ -24,44 +24,61 @@ internal static class RowPath
     public static List<string> StepsOf(string path)
     {
         List<string> steps = [];
-        for (var rest = path.AsSpan(Math.Min(1, path.Length)); !rest.IsEmpty; rest = rest[steps[^1].Length..])
+        for (var start = Root.Length; start < path.Length; start += steps[^1].Length)
         {
-            var length = 1 + (rest[0] == '(' ? rest.IndexOf(')') : rest[1..].IndexOfAny(Separators));
-            steps.Add((length == 0 ? rest : rest[..length]).ToString());
+            steps.Add(StepAt(path, start).ToString());
         }
         return steps;
     }
 
     /// <summary>Empty for the root.</summary>
-    public static string ParentOf(string path) => StepsOf(path) is [.., var last] ? path[..^last.Length] : "";
+    public static string ParentOf(string path) => path[..StartOfLastStep(path)];
 
     /// <summary>Null if the last step leads to no property.</summary>
-    public static string? NameOf(string path) => StepsOf(path) is [.., ['.', .. var name]] ? name : null;
+    public static string? NameOf(string path) => path[StartOfLastStep(path)..] is ['.', .. var name] ? name : null;
 
     /// <summary>The beginning of a path that a pattern names; null if the path is not within the pattern.</summary>
     public static string? Match(string path, string pattern)
     {
-        var wanted = new Queue<string>(StepsOf(pattern));
-        var matched = Root;
-        foreach (var step in StepsOf(path).TakeWhile(_ => wanted.Count > 0))
+        var matched = Root.Length;
+        var wanted = Root.Length;
+        while (wanted < pattern.Length && matched < path.Length)
         {
-            if (step == wanted.Peek())
+            var step = StepAt(path, matched);
+            if (step.SequenceEqual(StepAt(pattern, wanted)))
             {
-                wanted.Dequeue();
+                wanted += step.Length;
             }
             else if (step[0] != '(')
             {
                 return null;
             }
-            matched += step;
+            matched += step.Length;
         }
-        return wanted.Count == 0 ? matched : null;
+        return wanted < pattern.Length ? null : path[..Math.Min(matched, path.Length)];
     }
 
     /// <summary>The parts of a value at a pattern. The discriminator is the first property of its object.</summary>
     public static List<JsonNode> Find(JsonNode value, string pattern) =>
         StepsOf(pattern).Aggregate<string, List<JsonNode>>(
             [value], static (nodes, step) => [.. nodes.SelectMany(node => Follow(node, step)).OfType<JsonNode>()]);
+
+    private static ReadOnlySpan<char> StepAt(string path, int start)
+    {
+        var rest = path.AsSpan(start);
+        var length = 1 + (rest[0] == '(' ? rest.IndexOf(')') : rest[1..].IndexOfAny(Separators));
+        return length == 0 ? rest : rest[..length];
+    }
+
+    private static int StartOfLastStep(string path)
+    {
+        var last = 0;
+        for (var start = Root.Length; start < path.Length; start += StepAt(path, start).Length)
+        {
+            last = start;
+        }
+        return last;
+    }
 
     private static IEnumerable<JsonNode?> Follow(JsonNode node, string step) => (node, step) switch
     {
