@@ -14,8 +14,8 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
     private readonly List<(string Member, InstanceShape Shape)> _others =
         [.. InstanceShape.AllIn(rows).Where(each => each.Member != members.Self && !members.HasLeft(each.Member))];
 
-    private readonly InstanceShape? _before =
-        rows.Find(new(RowKey.Instances, members.Self)) is { } row ? ShapeJson.Read<InstanceShape>(row) : null;
+    private readonly InstanceShape? _before = InstanceShape.Of(members.Self, rows);
+    private readonly SharedConversions _conversions = new();
 
     public List<string> Problems { get; } = [];
 
@@ -59,7 +59,7 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         var isNew = IsNew;
         foreach (var table in tables)
         {
-            var agreed = AgreedWith(table);
+            var agreed = AgreedWith(table, isRunning);
             if (agreed > 0)
             {
                 Records.Add(FormatRow(table.Name, agreed));
@@ -72,6 +72,7 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         if (isNew)
         {
             RequireStoredTables();
+            Problems.AddRange(_conversions.Problems);
         }
     }
 
@@ -90,16 +91,18 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         var catalog = Catalog.In(rows, table.Name);
         var earlier = EarlierShapesOf(table);
         var move = new ContractMove(table, earlier, catalog is null && HasUndescribedRows(table));
-        var isMove = catalog is null && (earlier.Count > 0 || RowsOf(table).Any());
-        catalog = isMove || earlier.Count > 0 ? move.Into(catalog, written) : catalog;
+        var isMove = earlier.Count > 0 || (catalog is null && RowsOf(table).Any());
+        catalog = isMove ? move.Into(catalog, written) : catalog;
         catalog ??= Catalog.Begin(table).UpTo(agreed);
         List<TableShape> running = [.. Running.Select(shape => shape.Find(table.Name)).OfType<TableShape>()];
         var change = new CatalogChange(isMove ? move.WithCertainDefaults() : table, running, agreed);
-        if (isNew)
+        if (isNew || !catalog.HasState(_checksum))
         {
             // A rollback has withdrawn the upgrades that neither rows nor members have.
             var kept = running.Select(static other => other.Version).Append(written).Max();
-            catalog = change.Extend(catalog.UpTo(kept), new(_checksum, table.Version, table.Checksum));
+            catalog = catalog.UpTo(kept);
+            _conversions.Add(table, catalog);
+            catalog = change.Extend(catalog, new(_checksum, table.Version, table.Checksum));
         }
         else
         {
@@ -122,14 +125,16 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         table.CellName is null ? rows.Of(table.Name).UpgradesMax : RowsOf(table).Sum(static r => (int)r.Upgrades));
 
     /// <summary>A member without a row can have any version, and one that is refused will get another.</summary>
-    private int AgreedWith(TableShape table)
+    private int AgreedWith(TableShape table, bool isRunning)
     {
         var isUnused = !table.IsOfAnswers && !RowsOf(table).Any() && rows.Find(Catalog.KeyOf(table.Name)) is null;
         if ((isUnused || rows.Tables.IsEmpty) && !Running.Any(shape => shape.Find(table.Name) is not null))
         {
             return Math.Max(WrittenVersionOf(table), table.Version);
         }
-        var known = _others.FindAll(each => !each.Shape.IsRefused || ChecksumOf(each.Shape.Tables) == _checksum);
+        // A member that was refused with this version counts only if this one now passes the same checks.
+        var known = _others.FindAll(
+            each => !each.Shape.IsRefused || (!isRunning && ChecksumOf(each.Shape.Tables) == _checksum));
         if (members.All.Except(known.Select(static each => each.Member)).Any(member => member != members.Self))
         {
             return WrittenVersionOf(table);
@@ -145,8 +150,9 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         var since = rows.StampOf(Catalog.KeyOf(table.Name));
         var stored = TableShape.StampedIn(rows, table.Name).Where(each => each.Stamp > since)
             .OrderBy(static each => (each.Shape.HasRoles, each.Stamp)).Select(static each => each.Shape);
-        var announced = Running.Prepend(_before).Select(shape => shape?.Find(table.Name)).OfType<TableShape>();
-        return [.. stored, .. announced.Where(static shape => !shape.HasContract)];
+        var announced = _others.Select(static each => each.Shape).Prepend(_before)
+            .SelectMany(static shape => shape?.Admitted ?? []);
+        return [.. stored, .. announced.Where(shape => shape.Name == table.Name && !shape.HasContract)];
     }
 
     private bool HasUndescribedRows(TableShape table)

@@ -37,6 +37,7 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
             var upgrade = own.Upgrades[version];
             CheckUpgrade(version, formats[version]);
             formats.Add(Forward(upgrade, formats[version]));
+            converted.RemoveAll(path => upgrade.Removed is not null && upgrade.Covers(path));
             converted = converted.ConvertAll(upgrade.PathAfter);
             converted.AddRange(formats[version].Select(static value => value.Path)
                 .Where(path => upgrade.IsFunction && upgrade.Covers(path)));
@@ -90,14 +91,14 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
         {
             Problems.Add($"its upgrade {version + 1} has no way back. Declare RowUpgrade.TwoWay. {OrStopAll}");
         }
-        if (Array.Find(after, value => upgrade.Vacates(value.Path)) is { } reused)
+        var names = after.Select(static value => value.Path).Concat(NewNamesFrom(version + 1));
+        if (names.FirstOrDefault(upgrade.Vacates) is { } reused)
         {
             Problems.Add(
-                $"the type has {RowPath.Shown(reused.Path)} after {upgrade}. The name is free only when all members "
+                $"the type has {RowPath.Shown(reused)} after {upgrade}. The name is free only when all members "
                 + "have that upgrade.");
         }
-        var later = own.Upgrades[(version + 1)..].Reverse();
-        var indexed = (own.Indexed ?? []).Select(path => later.Aggregate(path, static (p, each) => each.PathBefore(p)));
+        var indexed = (own.Indexed ?? []).Select(path => EarlierPath(path, own.Version, version + 1));
         if (upgrade.Pattern != RowPath.Root && indexed.FirstOrDefault(upgrade.MayChangeValueAt) is { } changed)
         {
             Problems.Add(
@@ -119,7 +120,8 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
                     from value in Moved(other.Values.Where(static each => each.IsData), other.Version, version)
                     where RowPath.Match(value.Path, upgrade.Pattern) == value.Path
                     join recorded in before on value.Path equals recorded.Path
-                    select (recorded, IsUnique: other.Unique?.Contains(value.Path) == true);
+                    let path = EarlierPath(value.Path, version, other.Version)
+                    select (recorded, IsUnique: other.Unique?.Any(each => RowPath.Match(each, path) != null) == true);
         foreach (var (removed, isUnique) in users)
         {
             var owner = RowPath.ParentOf(removed.Path);
@@ -146,13 +148,28 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
     {
         foreach (var other in running.Where(each => each.Version <= before.Upgrades.Length && Problems.Count == 0))
         {
-            var known = before.Formats[other.Version].Select(static value => value.Path);
+            var recorded = before.Formats[other.Version];
+            var known = recorded.Select(static value => value.Path);
             var added = formats[other.Version].ExceptBy(known, static value => value.Path);
             Problems.AddRange(FormatRules.NotCarriedBy(other.Values, added).Select(static name =>
                 $"{name} is new, but a running version lacks {nameof(ContractState)} or {nameof(OpenRecord)}. Finish "
                 + "a deployment with those first."));
+            // A shape without the contract does not tell a writer which values its version can read.
+            var wider = other.HasContract ? [] : FormatRules.Widened(recorded, formats[other.Version]);
+            Problems.AddRange(wider.Select(static name =>
+                $"{name} allows new values, but a running version lacks {nameof(ContractState)}. Finish a deployment "
+                + "with that first."));
         }
     }
+
+    /// <summary>The names that the renames after a format give, as paths of that format.</summary>
+    private IEnumerable<string> NewNamesFrom(int version) =>
+        from each in own.Upgrades.Index().Skip(version)
+        where each.Item.To is not null
+        select EarlierPath(RowPath.Of(each.Item.To!), each.Index, version);
+
+    private string EarlierPath(string path, int version, int earlier) =>
+        own.Upgrades[earlier..version].Reverse().Aggregate(path, static (later, upgrade) => upgrade.PathBefore(later));
 
     private IEnumerable<ValueShape> Moved(IEnumerable<ValueShape> values, int from, int to) =>
         own.Upgrades[from..to].Aggregate(values, static (all, upgrade) => upgrade.Forward(all));

@@ -12,6 +12,10 @@ internal static class ContractCheck
                from problem in ProblemsOf([.. same], json).Distinct()
                select $"{same.Key}: {problem}",
         ];
+        if (!declared.Any())
+        {
+            problems.Add("The state has no table or cell. Declare each one as a property.");
+        }
         if (json.Options is not { ReferenceHandler: null, DictionaryKeyPolicy: null })
         {
             problems.Add("A ReferenceHandler or a DictionaryKeyPolicy would change rows. Remove it from the context.");
@@ -25,12 +29,13 @@ internal static class ContractCheck
     private static IEnumerable<string> ProblemsOf(List<RowFormat> same, StateJson json)
     {
         var format = same[0];
-        if (same.Exists(other => other.Type != format.Type || other.Version != format.Version))
+        var upgrades = Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf);
+        if (same.Exists(other =>
+            other.Type != format.Type || !other.Upgrades.Select(RowUpgrade.ShapeOf).SequenceEqual(upgrades)))
         {
             return ["Two properties declare it with different types or upgrades. Use subtypes, or two tables."];
         }
         var type = json.PlainTypeOf(format.Type);
-        var upgrades = Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf);
         return type.Problems.Count > 0
             ? type.Problems
             : upgrades.Select((each, i) => ProblemOf(each, upgrades[(i + 1)..], type)).OfType<string>();

@@ -12,10 +12,16 @@ internal sealed class ContractMove(TableShape own, IReadOnlyList<TableShape> ear
     /// <param name="version">The newest format that rows can have. The own version has it.</param>
     public Catalog Into(Catalog? catalog, int version)
     {
+        var described = earlier.LastOrDefault(shape => shape.Version >= version);
+        var common = (catalog?.Upgrades ?? []).Zip(described?.Upgrades ?? [])
+            .TakeWhile(static pair => pair.First.IsSameAs(pair.Second)).Count();
+        if (described is not null && common < version)
+        {
+            catalog = catalog?.UpTo(common); // The rollback has withdrawn its further upgrades.
+        }
         if (catalog is null || catalog.Upgrades.Length < version)
         {
-            var described = earlier.LastOrDefault(shape => shape.Version >= version) ?? own;
-            var begun = Catalog.Begin(described).UpTo(version);
+            var begun = Catalog.Begin(described ?? own).UpTo(version);
             var known = catalog?.Formats ?? [];
             catalog = begun with { Formats = [.. known, .. begun.Formats.Skip(known.Length)] };
         }
@@ -35,15 +41,20 @@ internal sealed class ContractMove(TableShape own, IReadOnlyList<TableShape> ear
     /// </summary>
     public TableShape WithCertainDefaults()
     {
-        var last = earlier.Count == 0 ? null : earlier[^1].WithNamesOf(own.Upgrades);
+        var initialized = earlier.SelectMany(shape => shape.Values
+            .Where(static value => value.Absent != Absence.Zero)
+            .Select(value => OwnPathOf(value.Path, shape.Version))).ToList();
         return own with
         {
             Values = Array.ConvertAll(own.Values, value => value.MayHaveInitializer
-                && (last is not { HasRoles: true } || last.Find(value.Path) is { Absent: not Absence.Zero })
+                && (earlier is not [.., { HasRoles: true }] || initialized.Contains(value.Path))
                     ? value with { Default = null }
                     : value),
         };
     }
+
+    private string OwnPathOf(string path, int version) =>
+        own.Upgrades.Skip(version).Aggregate(path, static (before, upgrade) => upgrade.PathAfter(before));
 
     private ValueShape[] ValuesIn(UpgradeShape[] upgrades)
     {
@@ -52,7 +63,7 @@ internal sealed class ContractMove(TableShape own, IReadOnlyList<TableShape> ear
     }
 
     /// <summary>After a function, only the names of calculations still say something.</summary>
-    private static IEnumerable<ValueShape> Translated(TableShape shape, UpgradeShape[] upgrades)
+    private static ValueShape[] Translated(TableShape shape, UpgradeShape[] upgrades)
     {
         var values = shape.Values;
         foreach (var upgrade in upgrades.Skip(shape.Version))
@@ -74,7 +85,7 @@ internal sealed class ContractMove(TableShape own, IReadOnlyList<TableShape> ear
     {
         var data = versions.FindAll(static each => !each.IsCalculated);
         var last = data.FindLast(static each => each.Role != PropertyRole.Unknown) ?? versions[^1];
-        var now = own.Find(own.Upgrades.Skip(version).Aggregate(last.Path, static (path, up) => up.PathAfter(path)));
+        var now = own.Find(OwnPathOf(last.Path, version));
         var readsNull = last is { CanBeNull: true, Absent: Absence.Zero, IsRequired: false };
         var isOmitted = data.Exists(static each => each.IsOmitted);
         if (isOmitted && now is not null && !IsEmptyValue(now, last))
@@ -96,6 +107,7 @@ internal sealed class ContractMove(TableShape own, IReadOnlyList<TableShape> ear
         };
     }
 
-    private static bool IsEmptyValue(ValueShape own, ValueShape omitted) =>
-        omitted.CanBeNull ? own.Default == "null" : own.Default is not (null or "null");
+    private static bool IsEmptyValue(ValueShape own, ValueShape omitted) => omitted.CanBeNull
+        ? own.Default == "null"
+        : own.Default is not (null or "null") && (own.IsDefaultZero || omitted.Absent != Absence.Zero);
 }

@@ -3,6 +3,9 @@ namespace Synod.Contracts.Typed;
 /// <summary>Tries a version on all rows before its <see cref="Admission"/>, because upgrades are code.</summary>
 internal sealed class RowTrial
 {
+    /// <summary>For each index and value, the row that was last seen with it.</summary>
+    private readonly SortedDictionary<RowKey, (RowKey Key, ulong Stamp)> _holders = [];
+
     /// <summary>A registration runs again after a conflict, and must then be quick.</summary>
     private ulong _triedUpTo;
 
@@ -13,21 +16,34 @@ internal sealed class RowTrial
     public string? Run(UnitOfWork work, Rows rows, bool isNew)
     {
         var codec = new ContractCodec(rows, work.Json);
+        RowKey tried = default;
         try
         {
             foreach (var format in work.Schema.Formats.Where(static each => each.Table != RowKey.Answers))
             {
+                work.Scan(new(format.Table)); // Otherwise a row could arrive between the trial and the admission.
                 var untried = rows.Of(format.Table).WrittenAfter(_triedUpTo);
                 foreach (var (name, row) in untried.Where(entry => (format.Part ?? entry.Key) == entry.Key))
                 {
-                    Try(new(format.Table, name), row, format);
+                    tried = new(format.Table, name);
+                    Try(tried, row, format);
                 }
             }
             Array.ForEach(work.Schema.Indexes, index => RequireUnchangedValues(index, rows));
+            foreach (var index in work.Schema.Indexes.Where(static each => each.Definition.Kind == IndexKind.Unique))
+            {
+                RequireUniqueValues(index, rows, codec, work.Json);
+            }
         }
         catch (StateFormatException e)
         {
             return e.Message;
+        }
+#pragma warning disable CA1031 // A converter can throw anything, and its exception does not name the row.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return $"{tried} cannot be read: {e.Message}";
         }
         _triedUpTo = rows.Revision;
         return null;
@@ -49,6 +65,30 @@ internal sealed class RowTrial
             {
                 codec.Write(key, format, work.Json.Write(value, format.Type));
             }
+        }
+    }
+
+    /// <summary>The index is built after the admission, when a rollback may no longer be possible.</summary>
+    private void RequireUniqueValues(DeclaredIndex index, Rows rows, ContractCodec codec, StateJson json)
+    {
+        if (index.ExistsIn(rows) && !index.MisfitsIn(rows).Any())
+        {
+            return;
+        }
+        var format = index.Format;
+        foreach (var (name, row) in rows.Of(format.Table).WrittenAfter(_triedUpTo))
+        {
+            var key = new RowKey(format.Table, name);
+            var read = new Row(json.Write(codec.ValueOf(key, row, format), format.Type), format.Version);
+            var entry = new RowKey(index.Definition.Name, index.Definition.ValuesOf(read));
+            if (!IndexValue.HasNull(entry.Key) && _holders.TryGetValue(entry, out var holder) && holder.Key != key
+                && rows.StampOf(holder.Key) == holder.Stamp)
+            {
+                throw new StateFormatException(
+                    $"{key} cannot have the same {index.Definition.Properties} as {holder.Key}. Correct one of them "
+                    + "before you add the unique index.");
+            }
+            _holders[entry] = (key, row.Stamp);
         }
     }
 

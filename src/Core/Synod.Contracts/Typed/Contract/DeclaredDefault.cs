@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -20,13 +22,13 @@ internal static class DeclaredDefault
         var parameter = property.AssociatedParameter is { IsMemberInitializer: false } found ? found : null;
         if ((AttributeOf(property.AttributeProvider) ?? AttributeOf(parameter?.AttributeProvider)) is { } attribute)
         {
-            return shape with { Default = JsonOf(attribute.Value, place, layout, json) };
+            return With(shape, JsonOf(attribute.Value, place, layout, json), place, json);
         }
         if (parameter is { HasDefaultValue: true, DefaultValue: { } constant })
         {
             // The default of a struct can have a null that its type forbids.
             var bytes = JsonSerializer.SerializeToUtf8Bytes(constant, place.ContractIn(json));
-            return layout.FirstMismatchIn(bytes) is null ? shape with { Default = TextOf(bytes) } : shape;
+            return layout.FirstMismatchIn(bytes) is null ? With(shape, TextOf(bytes), place, json) : shape;
         }
         var empty = shape switch
         {
@@ -37,6 +39,14 @@ internal static class DeclaredDefault
         };
         return shape with { Default = empty, MayHaveInitializer = parameter is null };
     }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The JSON context keeps the type.")]
+    private static ValueShape With(ValueShape shape, string text, TypePlace place, StateJson json) => shape with
+    {
+        Default = text,
+        IsDefaultZero = place.PlainType.IsValueType && RuntimeHelpers.GetUninitializedObject(place.PlainType)
+            .Equals(JsonSerializer.Deserialize(text, place.ContractIn(json))),
+    };
 
     private static StoredDefaultAttribute? AttributeOf(ICustomAttributeProvider? member) =>
         member?.GetCustomAttributes(typeof(StoredDefaultAttribute), inherit: false) is [StoredDefaultAttribute found]

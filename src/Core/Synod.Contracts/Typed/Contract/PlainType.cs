@@ -58,6 +58,7 @@ internal sealed class PlainType
             Type = place.Type == place.PlainType ? shape.Type : shape.Type + "?",
             Role = PropertyRole.Stored,
             IsNeverNull = !place.IsNullable,
+            Source = SourceOf(place, shape),
         });
         if (!isOpaque && shape.SameAs is null)
         {
@@ -65,6 +66,13 @@ internal sealed class PlainType
         }
         AddDefault(place, index);
     }
+
+    private (Type, string?)? SourceOf(TypePlace place, ValueShape shape) => place switch
+    {
+        { Property: { } property } => (_outer[^1].Type, property.Name),
+        { Path: RowPath.Root } when shape.Kind == ValueShape.Object => (place.PlainType, null),
+        _ => null,
+    };
 
     private string? ProblemOf(Type type, JsonTypeInfo? contract) => contract switch
     {

@@ -12,22 +12,28 @@ internal sealed class TableRules
     /// <summary>By the first row of their catalog. Each request needs rules, and their sources rarely change.</summary>
     private static readonly ConditionalWeakTable<Row, TableRules[]> s_known = [];
 
-    private readonly RowFormat _format;
+    /// <summary>The functions of a <see cref="RowFormat"/> would keep all rows of an old request in memory.</summary>
+    private readonly (string Table, string? Part, Type Type, uint Version) _format;
     private readonly (StateJson Json, RowTree Instances, RowTree Formats) _sources;
     private readonly Layout[] _layouts;
+
+    /// <summary>By format, the removal of a property that only a skipped version had. It needs no stand-in.</summary>
+    private readonly PropertyRemoval?[] _unusedRemovals;
     private readonly bool _hasAllProperties;
 
     private TableRules(Rows rows, RowFormat format, StateJson json, Catalog catalog)
     {
-        _format = format;
+        _format = (format.Table, format.Part, format.Type, format.Version);
         _sources = SourcesOf(rows, json);
         _layouts = Array.ConvertAll(catalog.Formats, static values => new Layout(values));
+        _unusedRemovals = [.. catalog.Upgrades.Zip(catalog.Formats, UnusedRemovalOf)];
         Own = json.PlainTypeOf(format.Type);
         _hasAllProperties = catalog.Formats[format.Version].Count(static value => value.IsStored) == Own.Values.Length;
         Written = format.WrittenVersionIn(rows);
-        var others = InstanceShape.AllIn(rows).Where(static each => !each.Shape.IsRefused)
-            .Select(each => each.Shape.Find(format.Name)).OfType<TableShape>()
-            .Where(other => other.HasContract && other.Version >= Written && other.Version <= format.Version)
+        var others = InstanceShape.AllIn(rows).SelectMany(static each => each.Shape.Admitted ?? [])
+            .Where(other => other.Name == format.Name && other.HasContract)
+            .Where(other => other.Upgrades.Zip(catalog.Upgrades).All(static pair => pair.First.IsSameAs(pair.Second)))
+            .Where(other => other.Version >= Written && other.Version <= format.Version)
             .ExceptBy([((int)format.Version, Own.Checksum)], static other => (other.Version, other.Checksum));
         OtherReaders = [.. others.Select(static other => (other.Version, new Layout(other.Values)))];
     }
@@ -37,7 +43,7 @@ internal sealed class TableRules
     /// <summary>The newest format that all members have.</summary>
     public uint Written { get; }
 
-    /// <summary>The other running versions. One with further upgrades must read all that this one writes.</summary>
+    /// <summary>The versions of the members. One with further upgrades must read all that this one writes.</summary>
     public (int Version, Layout Layout)[] OtherReaders { get; }
 
     /// <summary>The own format with the properties of all versions.</summary>
@@ -66,8 +72,7 @@ internal sealed class TableRules
         return rules;
     }
 
-    public bool AreFor(RowFormat format) => format.Type == _format.Type && format.Version == _format.Version
-        && format.Table == _format.Table && format.Part == _format.Part;
+    public bool AreFor(RowFormat format) => _format == (format.Table, format.Part, format.Type, format.Version);
 
     /// <summary>Whether JSON has exactly the own properties, and no version has more. That is the usual case.</summary>
     public bool IsComplete(byte[] json) =>
@@ -99,12 +104,24 @@ internal sealed class TableRules
         Recorded.Complete(value);
         for (var version = format.Version; version > to; version--)
         {
-            value = RowText.Reparsed(RowUpgrade.DowngradeOf(format.Upgrades[version - 1])!(value!));
+            var downgrade = _unusedRemovals[version - 1] is { } removal
+                ? removal.Downgrade
+                : RowUpgrade.DowngradeOf(format.Upgrades[version - 1])!;
+            value = RowText.Reparsed(downgrade(value!));
             _layouts[version - 1].Complete(value);
         }
         DropRemoved(_layouts[to].ObjectsIn(value)); // An object can come from a table with other upgrades.
         return value;
     }
+
+    private static PropertyRemoval? UnusedRemovalOf(UpgradeShape upgrade, ValueShape[] before) =>
+        upgrade.Removed is { } path && before.Any(value => IsOwner(value, upgrade))
+        && !before.Any(value => upgrade.Covers(value.Path))
+            ? new(path, null)
+            : null;
+
+    private static bool IsOwner(ValueShape value, UpgradeShape upgrade) =>
+        RowPath.Match(value.Path, RowPath.ParentOf(upgrade.Pattern)) == value.Path;
 
     private static void DropRemoved(IEnumerable<LaidObject> objects)
     {

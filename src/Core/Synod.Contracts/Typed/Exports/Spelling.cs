@@ -75,7 +75,7 @@ internal static class Spelling
             return null;
         }
         // Enum.Parse alone would also take a number, and would combine members that are no flags.
-        string[] names = EnumMembers.Of(type).IsFlags ? text.Split(',', StringSplitOptions.TrimEntries) : [text];
+        var names = EnumMembers.Of(type).IsFlags ? text.Split(',', StringSplitOptions.TrimEntries) : [text];
         return names.All(Enum.GetNames(type).Contains)
             && JsonSerializer.SerializeToNode(Enum.Parse(type, text), place.Contract) is { } written
             && written.GetValueKind() == JsonValueKind.Number

@@ -40,7 +40,10 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
         if (Refusal is not null)
         {
             // It still says what it has. Otherwise members that all start with a new version would wait for each other.
-            own = new(own.Tables, [.. work.Rows.Of(RowKey.Indexes).Keys], bytesMax, IsRefused: true);
+            own = new(own.Tables, [.. work.Rows.Of(RowKey.Indexes).Keys], bytesMax, IsRefused: true)
+            {
+                Before = InstanceShape.Of(members.Self, work.Rows)?.Admitted,
+            };
         }
         PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own));
         foreach (var (member, _) in hasLeft[true])
@@ -70,7 +73,18 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
             return problem;
         }
         work.Reads.AddRange(work.Schema.Tables.Select(static table => new RowKey(RowKey.Formats, table.Name)));
-        admission.Records.ForEach(record => PutIfChanged(work, record.Key, record.Row));
+        foreach (var (key, row) in admission.Records)
+        {
+            if (key.Table == RowKey.Catalogs)
+            {
+                // Also if it is unchanged: a command that has not considered this reader must run again.
+                work.Put(key, row);
+            }
+            else
+            {
+                PutIfChanged(work, key, row);
+            }
+        }
         return null;
     }
 }

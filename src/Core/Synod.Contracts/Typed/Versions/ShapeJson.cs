@@ -16,6 +16,15 @@ internal sealed record InstanceShape(
     TableShape[] Tables, string[] Indexes, long BytesMax, IndexDefinition[]? Definitions = null,
     bool IsRefused = false)
 {
+    /// <summary>If it is refused, the tables with which its member was last admitted.</summary>
+    public TableShape[]? Before { get; init; }
+
+    /// <summary>The tables that its member uses, or will use again after a rollback.</summary>
+    internal TableShape[]? Admitted => IsRefused ? Before : Tables;
+
+    public static InstanceShape? Of(string member, Rows rows) =>
+        rows.Find(new(RowKey.Instances, member)) is { } row ? ShapeJson.Read<InstanceShape>(row) : null;
+
     public static IEnumerable<(string Member, InstanceShape Shape)> AllIn(Rows rows) => rows.Of(RowKey.Instances)
         .Between(null, null).Select(static entry => (entry.Key, ShapeJson.Read<InstanceShape>(entry.Row)));
 

@@ -42,6 +42,9 @@ internal sealed record ValueShape(
     /// <summary>The JSON that an object without it reads. This and the next ones exist with the contract.</summary>
     public string? Default { get; init; }
 
+    /// <summary>Whether its default is that of a struct or a number, which a serializer can omit.</summary>
+    public bool IsDefaultZero { get; init; }
+
     /// <summary>Whether no declaration states its default, so that new objects can get another value.</summary>
     public bool MayHaveInitializer { get; init; }
 
@@ -59,6 +62,9 @@ internal sealed record ValueShape(
 
     /// <summary>For a type inside itself, the path of the outer one.</summary>
     public string? SameAs { get; init; }
+
+    /// <summary>The class and the property that declare it, or the class of a row. It is not stored.</summary>
+    internal (Type Owner, string? Name)? Source { get; init; }
 
     /// <summary>The type without its mark for null.</summary>
     internal string Kind => Type.TrimEnd('?');
