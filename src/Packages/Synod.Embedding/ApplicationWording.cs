@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Logging;
+using Synod.Node.Logging;
+
 namespace Synod;
 
 /// <summary>
@@ -44,6 +47,11 @@ internal static class ApplicationWording
         ("run synod member add", "call SynodNode.Members.AddAsync on a running member"),
         ("the settings that this command prints", $"{nameof(SynodNodeOptions.Join)} = true"),
     ];
+
+    /// <summary>A cluster on a developer's machine founds itself without Init, so there is nothing to remove.</summary>
+    public static bool IsNeedless(EventId line, SynodNodeOptions options) => line.Name == nameof(CopyLog.CanFoundAgain)
+        && options is { IsDeployed: false, Init: false, Discover: null or "" }
+        && options.Members.Values.All(static url => Uri.TryCreate(url, UriKind.Absolute, out var at) && at.IsLoopback);
 
     public static string Of(string text) => Phrases.Aggregate(
         text, static (text, phrase) => text.Replace(phrase.Server, phrase.Application, StringComparison.Ordinal));

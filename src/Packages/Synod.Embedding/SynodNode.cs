@@ -38,7 +38,11 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
             throw new NodeStartException(problem);
         }
         _options = options;
-        _loggers = new AdaptedLoggers(loggers ?? NullLoggerFactory.Instance) { TextOf = ApplicationWording.Of };
+        _loggers = new AdaptedLoggers(loggers ?? NullLoggerFactory.Instance)
+        {
+            TextOf = ApplicationWording.Of,
+            LevelOf = (line, level) => ApplicationWording.IsNeedless(line, options) ? LogLevel.Debug : level,
+        };
         States = new TypedStates(this, _loggers.CreateLogger("Synod.State"));
         _registers = options.CreateRegisters?.Invoke(this);
         Console = new ApplicationConsole(this);
