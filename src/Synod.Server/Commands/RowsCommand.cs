@@ -116,7 +116,10 @@ internal static class RowsCommand
 
     private static Command Import()
     {
-        var file = new Argument<string>("file") { Description = "JSON Lines, as export, get and find print them." };
+        var file = new Argument<string>("file")
+        {
+            Description = "JSON Lines, as export, get and find print them, or - for standard input.",
+        };
         var update = new Option<bool>("--update") { Description = "Replace rows that still have their line's etag." };
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace rows even if they have changed." };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only check the lines, and count the changes." };

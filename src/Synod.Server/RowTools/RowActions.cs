@@ -72,7 +72,7 @@ internal sealed class RowActions(RowClient client, TextWriter output, TextWriter
     }
 
     public Task<int> ImportAsync(string file, EditKind kind, bool isDryRun) =>
-        new RowImport(client, kind, output, error).RunAsync(UserPath.Resolve(file), isDryRun, cancellation);
+        new RowImport(client, kind, output, error).RunAsync(file, isDryRun, cancellation);
 
     public async Task<int> ExportAsync(string file, TableName only, string? backup, bool force)
     {

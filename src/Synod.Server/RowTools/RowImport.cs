@@ -1,4 +1,5 @@
 using Synod.Api.Console.Tables;
+using Synod.Contracts.Typed;
 using Synod.Server.Actions;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
@@ -23,11 +24,7 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
 
     public async Task<int> RunAsync(string path, bool isDryRun, CancellationToken cancellation)
     {
-        using var file = Directory.Exists(path) ? throw new IOException($"{path} is a directory") : File.OpenRead(path);
-        if (!file.CanSeek)
-        {
-            throw new IOException("an import reads its input twice, so it needs a file and no pipe");
-        }
+        using var file = await ImportInput.OpenAsync(path, cancellation).ConfigureAwait(false);
         var check = await PassAsync(file, isDryRun: true, cancellation).ConfigureAwait(false);
         if (check.Stop is not null || check[EditOutcome.Invalid] > 0)
         {
@@ -38,7 +35,8 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
         if (check.IsEmpty)
         {
             // A failed command before the import leaves such a file.
-            throw new UserErrorException($"nothing was imported: {path} has no rows", ExitCode.Failed);
+            var name = path == ImportInput.StandardInput ? "standard input" : path;
+            throw new UserErrorException($"nothing was imported: {name} has no rows", ExitCode.Failed);
         }
         var tally = isDryRun ? check : await PassAsync(file, isDryRun: false, cancellation).ConfigureAwait(false);
         return Conclude(tally, isDryRun);
@@ -88,7 +86,7 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
                 progress.Show(isDryRun ? "checking" : "writing", file.Position, file.Length);
             }
         }
-        catch (Exception e) when (e is UserErrorException or IOException)
+        catch (Exception e) when (e is UserErrorException or IOException or StateFormatException)
         {
             tally.Stop ??= e.Message;
         }

@@ -49,7 +49,7 @@ public sealed class RowEditTests : RowsTest
             (",\"Count\":2", "", "$.Items[0].Count is missing"), ("\"A\"", "null", "'Code'"),
             ("100", "1.5", "$.Total"), ("\"Stage\":0", "\"Stage\":7", "no member of Stage"),
             ("null", "\"2030-01-01T00:00:00\"", "$.Due would be stored as"),
-            ("\"Stage\":0", "\"Stage\":\"Paid\"", "$.Stage cannot be \"Paid\". Write one of these: 0 for Open, 1 for"),
+            ("\"Stage\":0", "\"Stage\":\"Piad\"", "$.Stage cannot be \"Piad\". Write one of these: 0 for Open, 1 for"),
             ("\"Count\":2", "\"Count\":\"2\"", "$.Items[0].Count cannot be \"2\". Write a whole number"),
             ("null", "\"tomorrow\"", "Write a time such as"),
         ];
@@ -58,7 +58,7 @@ public sealed class RowEditTests : RowsTest
             await RefusedAsync(reason, "put", Bills, "a", BillOf("A").Replace(right, wrong, StringComparison.Ordinal));
         }
         await RefusedAsync("1 for Paid", "import", FileOf(
-            LineOf("a", """{"Code":"C","Total":1,"Stage":"Paid","Items":[],"Due":null},"format":0""")));
+            LineOf("a", """{"Code":"C","Total":1,"Stage":"Piad","Items":[],"Due":null},"format":0""")));
         await RunAsync(2, "rows", "put", Bills, "a", """{"Code":"A","Code":"B"}""");
         await RunAsync(2, "rows", "put", Bills, "a", """{"Code":"\ud800"}""");
         await RefusedAsync("has no table", "put", "billing/$indexes", "a", "1");
@@ -73,7 +73,7 @@ public sealed class RowEditTests : RowsTest
         await RequireLoginsAsync();
         await RowsAsync("import", FileOf(
             LineOf("a", BillOf("12")), LineOf("b", BillOf("null")),
-            LineOf("c", """{"Code":"C","Total":1,"Stage":1,"Items":[],"Due":"2030-01-01T00:00:00Z"}""")));
+            LineOf("c", """{"Code":"C","Total":1,"Stage":"Paid","Items":[],"Due":"2030-01-01 00:00:00Z"}""")));
 
         Assert.Equal("a", await KeysAsync("Code=12"));
         Assert.Equal("b", await KeysAsync("Code=null"));

@@ -25,7 +25,7 @@ internal sealed record TableRow(string State, string Name, int Rows, long Bytes,
     };
 }
 
-/// <summary>A row of such a table. <see cref="Start"/> is the beginning of its JSON.</summary>
+/// <summary>A row as this version reads it. <see cref="Start"/> is the beginning of its JSON.</summary>
 internal sealed record ShownRow(string Key, string Start, int Bytes, ulong Revision);
 
 /// <summary>The tables of the typed states, or rows of one with the key at which the next page begins.</summary>
@@ -42,24 +42,29 @@ internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<Sh
         var (prefix, first) = (query["prefix"].ToString(), query["from"].ToString());
         var tables =
             from each in groups
-            let rows = (each.Value.State.Machine as TypedStateMachine)?.Rows ?? Contracts.Typed.Rows.Empty
+            let machine = each.Value.State.Machine as TypedStateMachine
+            let rows = machine?.Rows ?? Contracts.Typed.Rows.Empty
             from table in rows.Tables
             where new RowKey(table.Key, "").IsOfApplication
-            select (State: each.Key, Name: table.Key, Content: table.Value);
+            select (State: each.Key, Name: table.Key, Content: table.Value, Machine: machine, Rows: rows);
         if (name.Length == 0)
         {
             var listed = tables.Take(TablesMax)
                 .Select(static table => TableRow.Of(table.State, table.Name, table.Content));
             return Answers.Json(http, new RowPage([.. listed], null, null));
         }
-        if (tables.FirstOrDefault(table => table.State == state && table.Name == name).Content is not { } found)
+        var selected = tables.FirstOrDefault(table => table.State == state && table.Name == name);
+        if (selected.Content is not { } found)
         {
             return Answers.Error(http, StatusCodes.Status404NotFound, $"{state} has no rows in a table {name}.");
         }
+        var export = new RowExport(selected.Machine, selected.Rows);
         var page = found.Rows.Between(string.CompareOrdinal(first, prefix) > 0 ? first : prefix, RowSpan.After(prefix))
-            .Take(RowsMax + 1).Select(static entry => new ShownRow(
-                entry.Key, Encoding.UTF8.GetString(entry.Row.Json, 0, Math.Min(entry.Row.Json.Length, ShownBytesMax)),
-                entry.Row.Json.Length, entry.Row.Stamp)).ToList();
+            .Take(RowsMax + 1).Select(entry => Show(export.Of(new(name, entry.Key), entry.Row), entry.Row)).ToList();
         return Answers.Json(http, new RowPage(null, [.. page.Take(RowsMax)], page.ElementAtOrDefault(RowsMax)?.Key));
     }
+
+    private static ShownRow Show(ExportedRow row, Row stored) => new(
+        row.Key.Key, Encoding.UTF8.GetString(row.Json, 0, Math.Min(row.Json.Length, ShownBytesMax)), row.Json.Length,
+        stored.Stamp);
 }

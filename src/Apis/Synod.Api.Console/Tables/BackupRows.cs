@@ -7,31 +7,39 @@ using Synod.Node.Stores.Logs;
 
 namespace Synod.Api.Console.Tables;
 
-/// <summary>Reads the typed states of a backup into memory, without the application.</summary>
+/// <summary>Reads the typed states of a backup into memory.</summary>
 internal static class BackupRows
 {
     /// <exception cref="BackupException">The backup is damaged, or needs a newer version.</exception>
-    public static List<StoredRows> Read(Stream backup, Action<BackupProgress> progress, CancellationToken cancellation)
+    public static List<StoredRows> Read(Stream file, Action<BackupProgress> progress, CancellationToken cancellation) =>
+    [
+        .. from each in ReadReplicas(file, static _ => new UntypedState(), progress, cancellation)
+           select new StoredRows(each.Key, each.Value.Rows, each.Value),
+    ];
+
+    /// <inheritdoc cref="Read"/>
+    public static OrderedDictionary<string, TypedStateMachine> ReadReplicas(
+        Stream file, Func<string, TypedStateMachine> create, Action<BackupProgress> progress,
+        CancellationToken cancellation)
     {
-        List<StoredRows> states = [];
-        var archive = new ArchiveReader(backup, progress, cancellation);
+        OrderedDictionary<string, TypedStateMachine> replicas = [];
+        var archive = new ArchiveReader(file, progress, cancellation);
         archive.ReadAll(store =>
         {
-            if (store is { HasLog: true, Number: > 0 } && TryReadState(archive) is { } rows)
+            if (store is { HasLog: true, Number: > 0 } && TryReadState(archive, create(store.Text)) is { } replica)
             {
-                states.Add(new StoredRows(store.Text, rows, []));
+                replicas[store.Text] = replica;
             }
         });
-        return states;
+        return replicas;
     }
 
     /// <summary>Null for another kind of state machine. Only the beginning of its snapshot shows the kind.</summary>
-    private static Rows? TryReadState(ArchiveReader archive)
+    private static TypedStateMachine? TryReadState(ArchiveReader archive, IStateMachine empty)
     {
         var format = LogPart.ReadLabel(archive, skipped: 0).FormatVersion;
         var first = new ByteWriter();
         LogPart.SlicesOf(archive).WriteSlice(first, int.MaxValue);
-        IStateMachine empty = new UntypedState();
         var probe = empty.BuildFromSnapshot(RowStore.FirstFormat)!;
         if (probe.Take(first.Memory) is not null && probe.Taken == 0)
         {
@@ -40,6 +48,6 @@ internal static class BackupRows
         var builder = empty.BuildFromSnapshot(format)
             ?? throw new BackupException($"its rows have format {format}, which needs a newer version of Synod");
         archive.Require(builder.Take(first.Memory) is null);
-        return ((TypedStateMachine)LogPart.Build(archive, builder)!).Rows;
+        return (TypedStateMachine)LogPart.Build(archive, builder)!;
     }
 }

@@ -20,13 +20,27 @@ internal sealed record RowLine(string State, string Table, string Key)
     public string? Etag { get; init; }
 
     /// <summary>The names of the numbers of enums, by path. They hold for all lines of the same format.</summary>
-    public Dictionary<string, Dictionary<string, string>>? Enums { get; init; }
+    public OrderedDictionary<string, OrderedDictionary<string, string>>? Enums { get; init; }
+
+    /// <summary>See <see cref="ExportedRow.Calculated"/>. They hold for all lines of the same format.</summary>
+    public string[]? Calculated { get; init; }
+
+    /// <inheritdoc cref="ExportedRow.Unknown"/>
+    public string[]? Unknown { get; init; }
 
     /// <summary>Why the application cannot read the row. The value is then the stored one.</summary>
     public string? Problem { get; init; }
 
     /// <summary>The <see cref="RowFormat.Name"/>. Each cell has a format of its own.</summary>
     internal string FormatName => Table == RowKey.Cells ? $"{Table}/{Key}" : Table;
+
+    public ExportedRow ToRow() =>
+        new(new(Table, Key), JsonSerializer.SerializeToUtf8Bytes(Value, RowJson.Default.JsonElement), Format)
+        {
+            Enums = Enums,
+            Calculated = Calculated,
+            Unknown = Unknown,
+        };
 }
 
 internal sealed record EditRequest(EditKind Kind, IReadOnlyList<RowLine> Rows, bool IsDryRun = false)

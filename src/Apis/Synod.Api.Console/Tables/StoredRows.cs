@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Synod.Api.Console.Data;
 using Synod.Contracts;
 using Synod.Contracts.Typed;
@@ -6,16 +5,17 @@ using static System.FormattableString;
 
 namespace Synod.Api.Console.Tables;
 
-/// <summary>A typed state at one moment, as it is stored. It needs no code of the application.</summary>
+/// <summary>The tables and lines of a typed state at one moment.</summary>
 /// <param name="state">The name of the state machine.</param>
 /// <param name="rows">Its rows.</param>
-/// <param name="declared">Tables that exist even without a row.</param>
-internal sealed class StoredRows(string state, Rows rows, IEnumerable<string> declared)
+/// <param name="machine">The version that reads them. For a backup, it has no types.</param>
+internal sealed class StoredRows(string state, Rows rows, TypedStateMachine machine)
 {
     public string State => state;
 
     public IEnumerable<TableRow> Tables =>
-        from name in rows.Tables.Keys.Union(declared).Order(StringComparer.Ordinal)
+        from name in rows.Tables.Keys.Union(machine.Schema.Formats.Select(static each => each.Table))
+            .Order(StringComparer.Ordinal)
         where new RowKey(name, "").IsOfApplication
         select TableRow.Of(state, name, rows.TableOf(name));
 
@@ -26,37 +26,32 @@ internal sealed class StoredRows(string state, Rows rows, IEnumerable<string> de
     public static string EtagOf(Row row, uint shownFormat) =>
         Invariant($"{row.Stamp}-{Crc32C.Of(row.Json, shownFormat):x8}");
 
-    /// <summary>The rows with the line's names of enums, so that a read of the line checks these names.</summary>
-    public static Rows WithEnumsOf(RowLine line, Rows present) => (line.Enums ?? []).Aggregate(
-        present,
-        (all, path) => all.With(
-            new RowKey(RowKey.Enums + line.FormatName, Invariant($"{line.Format}{path.Key}")),
-            new Row(JsonSerializer.SerializeToUtf8Bytes(path.Value, RowJson.Default.DictionaryStringString), 0)));
-
-    public RowLine LineOf(RowKey key, Row row) => new(state, key.Table, key.Key)
+    /// <summary>A line without the fields that all rows of a format share.</summary>
+    public RowLine LineOf(ExportedRow shown, Row stored) => new(state, shown.Key.Table, shown.Key.Key)
     {
-        Value = RowJson.Parse(row.Json),
-        Format = row.Upgrades,
-        Etag = EtagOf(row, row.Upgrades),
+        Value = RowJson.Parse(shown.Json),
+        Format = shown.Format,
+        Etag = EtagOf(stored, shown.Format!.Value),
+        Unknown = shown.Unknown,
+        Problem = shown.Problem,
     };
 
+    /// <summary>A line has the shared fields only if they differ from those of its format's previous line.</summary>
     public IEnumerable<RowLine> Export(string table)
     {
-        HashSet<(string Name, uint Format)> described = [];
+        var export = new RowExport(machine, rows);
+        Dictionary<(string Name, uint? Format), ExportedRow> previous = [];
         foreach (var (key, row) in rows.Of(table).Between(null, null))
         {
-            var line = LineOf(new RowKey(table, key), row);
-            yield return described.Add((line.FormatName, row.Upgrades)) ? line with { Enums = EnumsOf(line) } : line;
+            var shown = export.Of(new RowKey(table, key), row);
+            var line = LineOf(shown, row);
+            var before = previous.GetValueOrDefault((line.FormatName, line.Format));
+            previous[(line.FormatName, line.Format)] = shown;
+            yield return line with
+            {
+                Enums = shown.Enums == before?.Enums ? null : shown.Enums ?? [],
+                Calculated = shown.Calculated == before?.Calculated ? null : shown.Calculated ?? [],
+            };
         }
-    }
-
-    private Dictionary<string, Dictionary<string, string>>? EnumsOf(RowLine line)
-    {
-        var format = Invariant($"{line.Format}");
-        var root = format + "$";
-        var enums = rows.Of(RowKey.Enums + line.FormatName).Between(root, RowSpan.After(root)).ToDictionary(
-            entry => entry.Key[format.Length..],
-            static entry => JsonSerializer.Deserialize(entry.Row.Json, RowJson.Default.DictionaryStringString)!);
-        return enums.Count > 0 ? enums : null;
     }
 }

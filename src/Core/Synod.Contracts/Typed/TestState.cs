@@ -23,9 +23,11 @@ public sealed class TestState<T>
     {
     }
 
-    private TestState(TypedStateMachine replica, List<string> members)
+    private TestState(TypedStateMachine replica, List<string> members, string? self = null)
     {
-        (_replica, _members, _self) = (replica, members, FormattableString.Invariant($"{replica.Rows.Revision}"));
+        _replica = replica;
+        _members = members;
+        _self = self ?? FormattableString.Invariant($"{replica.Rows.Revision}");
         members.Add(_self);
         try
         {
@@ -77,6 +79,14 @@ public sealed class TestState<T>
     {
         _members.RemoveAll(member => member != _self);
         Settle();
+    }
+
+    /// <summary>Begins a rolling deployment on the replica of a real cluster.</summary>
+    internal static TestState<T> InPlaceOfMember(TypedStateMachine replica)
+    {
+        List<string> members =
+            [.. from each in InstanceShape.AllIn(replica.Rows) orderby !each.Shape.IsRefused select each.Member];
+        return new(replica, [.. members.Skip(1)], members.FirstOrDefault());
     }
 
     internal List<ExportedRow> Export() => [.. new RowExport(_machine, Rows).All()];

@@ -71,8 +71,9 @@ internal static class RowSearch
         {
             try
             {
-                var value = json.Read(spelling, type, condition.Value);
-                return value is DateTimeOffset && !GivenValue.IsTimeWithOffset(RowJson.Parse(spelling))
+                var given = Spelling.Normalize(RowText.Parse(spelling), json.ContractOf(type));
+                var value = json.Read(RowText.BytesOf(given), type, condition.Value);
+                return value is DateTimeOffset && GivenValue.TimeWithOffsetIn(given) is null
                     ? throw Mistake($"{condition.Property} needs an offset, as in 2030-01-31T12:00:00Z.")
                     : value;
             }

@@ -12,11 +12,12 @@ internal sealed class StateView(string name, TypedStateMachine machine, Rows row
 
     public Rows Rows => rows;
 
-    public StoredRows Stored => field ??= new(name, rows, machine.Schema.Formats.Select(static each => each.Table));
+    public StoredRows Stored => field ??= new(name, rows, machine);
 
-    /// <summary>Null if no property of the state declares the table, or if several do with different types.</summary>
-    public RowFormat? FormatOf(RowKey key) => Array.Find(
-        machine.Schema.OfOneType, format => format.Table == key.Table && (format.Part ?? key.Key) == key.Key);
+    private RowExport Export => field ??= new(machine, rows);
+
+    /// <inheritdoc cref="RowExport.FormatOf"/>
+    public RowFormat? FormatOf(RowKey key) => RowExport.FormatOf(machine, key);
 
     /// <summary>It also refuses the tables in which Synod keeps its own rows.</summary>
     public void RequireTable(string table)
@@ -43,29 +44,9 @@ internal sealed class StateView(string name, TypedStateMachine machine, Rows row
 
     public RowLine? Get(RowKey key) => rows.Find(key) is { } row ? Show(key, row) : null;
 
-    /// <summary>A row that the application cannot read is shown as it is stored, so that it can be repaired.</summary>
-    public RowLine Show(RowKey key, Row row)
+    /// <summary>The etag has the present format, because even the repair of an unreadable row must have that.</summary>
+    public RowLine Show(RowKey key, Row row) => Stored.LineOf(Export.Of(key, row, isForEdit: true), row) with
     {
-        var line = Stored.LineOf(key, row);
-        if (FormatOf(key) is not { } format)
-        {
-            return line;
-        }
-        line = line with { Etag = StoredRows.EtagOf(row, format.Version) };
-        try
-        {
-            var value = RowCodec.ForReading(rows, machine.Json).Read(key, row, format).Value;
-            var json = machine.Json.Stored.WriteWithNulls(value, format.Type);
-            return line with { Value = RowJson.Parse(json), Format = format.Version };
-        }
-#pragma warning disable CA1031 // Upgrades and constructors can throw anything. The caller gets the message.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            var hint = row.Upgrades < format.Version
-                ? " This value lacks upgrades of its table. An edit must have the present format."
-                : "";
-            return line with { Problem = e.Message + hint };
-        }
-    }
+        Etag = StoredRows.EtagOf(row, FormatOf(key)?.Version ?? row.Upgrades),
+    };
 }

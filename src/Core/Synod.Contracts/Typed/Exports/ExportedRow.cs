@@ -6,7 +6,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Format">The number of upgrades that the value has had; null if it is not from an export.</param>
 internal sealed record ExportedRow(RowKey Key, byte[] Json, uint? Format = null)
 {
-    /// <summary>The paths of the properties that the exporting version lacks. They are data, and not misspelt.</summary>
+    /// <summary>The paths of the properties that the exporting version lacks. They are not misspelt.</summary>
     public string[]? Unknown { get; init; }
 
     /// <summary>The paths that a state without the contract calculates. Their values are no data.</summary>

@@ -136,7 +136,7 @@ internal sealed class GivenContractRow(ExportedRow line, RowFormat format, Typed
     private ValueShape? RecordedAt(string path) => Array.Find(
         Catalog.In(Work.Rows, Format.Name)!.Formats[Format.Version], each => each.Path == path && each.IsStored);
 
-    /// <summary>An export of 0.4.0 does not name its calculations. Only an equal result proves a value no data.</summary>
+    /// <summary>An export of 0.4.0 does not name its calculations. Only an equal result is no data.</summary>
     private void RequireResult(LooseProperty property, JsonNode value)
     {
         var owner = JsonPlace.AllOf(value, ContractOfRow).Find(each => each.Node == property.Owner);

@@ -44,6 +44,12 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
             throw new StateFormatException(
                 $"A newer version of the application has written {key}. Use an instance of that version.");
         }
+        if (work.Json.HasContract && Catalog.In(work.Rows, format.Name)?.HasTable(
+            (int)format.Version, work.Json.PlainTypeOf(format.Type).Checksum) != true)
+        {
+            throw new StateFormatException(
+                $"The cluster has not admitted this version. Edit {key} through an instance of the version before it.");
+        }
         return work.Json.HasContract
             ? new GivenContractRow(line, format, machine, work)
             : new GivenInferredRow(line, format, machine, work);

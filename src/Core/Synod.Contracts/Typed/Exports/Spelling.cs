@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -10,7 +11,8 @@ internal static class Spelling
     private const int DateLength = 10;
 
     /// <returns>The value itself, or its replacement if it is a single text.</returns>
-    public static JsonNode Normalize(JsonNode value, JsonTypeInfo contract)
+    [return: NotNullIfNotNull(nameof(value))]
+    public static JsonNode? Normalize(JsonNode? value, JsonTypeInfo contract)
     {
         foreach (var place in JsonPlace.AllOf(value, contract))
         {
@@ -66,9 +68,7 @@ internal static class Spelling
         var text = place.Node.ToString();
         if (type == typeof(DateTime) || type == typeof(DateTimeOffset))
         {
-            return text.Length > DateLength && text[DateLength] == ' '
-                ? JsonValue.Create($"{text[..DateLength]}T{text[(DateLength + 1)..]}")
-                : null;
+            return text.Length > DateLength ? JsonValue.Create(RespelledTime(text)) : null;
         }
         if (!type.IsEnum || HasOwnConverter(place))
         {
@@ -81,6 +81,13 @@ internal static class Spelling
             && written.GetValueKind() == JsonValueKind.Number
                 ? written
                 : null;
+    }
+
+    /// <summary>Databases write a space for the T, and strftime writes an offset without a colon.</summary>
+    private static string RespelledTime(string text)
+    {
+        var time = text[DateLength..] is [' ', .. var clock] ? $"T{clock}" : text[DateLength..];
+        return text[..DateLength] + (time is [.., '+' or '-', _, _, _, _] ? time.Insert(time.Length - 2, ":") : time);
     }
 
     private static bool HasOwnConverter(JsonPlace place) => place.Outer is { Node: JsonObject } owner

@@ -57,8 +57,17 @@ internal sealed class StoredExport(Rows rows)
                {
                    Role = isResult ? PropertyRole.Calculated : PropertyRole.Stored,
                    IsDerived = false,
+                   SameAs = OuterPathOf(same.First()),
                },
         ];
+    }
+
+    /// <summary>Those shapes name a type inside itself by its depth.</summary>
+    private static string? OuterPathOf(ValueShape value)
+    {
+        var steps = RowPath.StepsOf(value.Path);
+        return Enumerable.Range(0, steps.Count).Where(depth => value.Detail == TypeShapes.DetailOfRecursion(depth))
+            .Select(depth => RowPath.Root + string.Concat(steps.Take(depth))).FirstOrDefault();
     }
 
     private static bool Lacks(TableShape running, string path, int version)

@@ -1,10 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Synod.Api.Console.Tables;
-using Synod.Server.Actions;
-using Synod.Server.CommandLine;
+using Synod.Contracts.Typed;
 
-namespace Synod.Server.RowTools;
+namespace Synod.Api.Console.Tables;
 
 /// <summary>Reads a file of JSON Lines with rows.</summary>
 internal static class RowFile
@@ -16,7 +14,7 @@ internal static class RowFile
         """Each line is one object: {"state":"...","table":"...","key":"...","value":...}. jq -c writes such lines""";
 
     /// <summary>The rows from the beginning of the file, with the numbers of their lines.</summary>
-    /// <exception cref="UserErrorException">A line is no row.</exception>
+    /// <exception cref="StateFormatException">A line is no row.</exception>
     public static IEnumerable<(int Number, RowLine Row)> Read(Stream file)
     {
         using var reader = Open(file);
@@ -29,11 +27,13 @@ internal static class RowFile
             }
             var row = Parse(text, number);
             var format = (row.State, row.FormatName, row.Format);
-            if (row.Enums is not null)
+            var before = described.GetValueOrDefault(format);
+            row = row with { Enums = row.Enums ?? before?.Enums, Calculated = row.Calculated ?? before?.Calculated };
+            if (row is not { Enums: null, Calculated: null })
             {
                 described[format] = row;
             }
-            yield return (number, row with { Enums = described.GetValueOrDefault(format)?.Enums });
+            yield return (number, row);
         }
     }
 
@@ -96,6 +96,5 @@ internal static class RowFile
         }
     }
 
-    private static UserErrorException Mistake(int number, string problem) =>
-        new($"line {number}: {problem}", ExitCode.Failed);
+    private static StateFormatException Mistake(int number, string problem) => new($"line {number}: {problem}");
 }

@@ -1,0 +1,81 @@
+using Synod.Contracts.Typed;
+
+namespace Synod.Server.Tests.RowTools;
+
+public sealed class ContractRowTests : RowsTest
+{
+    private const string People = "billing/people";
+    private const string Ann = """{"Home":{"City":"Ulm","Floor":4},"Since":"2030-01-31 12:00:00+00","Stage":"Paid"}""";
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Edits_and_exports_through_an_older_version_keep_inner_properties()
+    {
+        await using (await StartAsync<Club<Home>>(UseOneDirectory))
+        {
+            await RowsAsync("tables"); // The cluster has now recorded this version.
+        }
+        await using (await StartAsync<Club<NextHome>>(UseOneDirectory))
+        {
+            await RequireLoginsAsync();
+            await RowsAsync("put", People, "ann", Ann);
+        }
+        await StartAsync<Club<Home>>(UseOneDirectory);
+
+        var (value, etag) = await GetAsync("ann", People);
+        Assert.Equal("""{"City":"Ulm","Floor":4}""", Parse(value)[0]["Home"]!.ToJsonString());
+        await RefusedAsync("Floor is missing", "put", People, "ann", With(value, ",\"Floor\":4", ""), "--etag", etag);
+        await RefusedAsync("no property $.Home.Flor", "put", People, "bob", With(value, "Floor", "Flor"));
+        await RowsAsync("put", People, "ann", With(value, "Ulm", "Bonn"), "--etag", etag);
+        var found = await RowsAsync("find", People, "Home.City=Bonn", "Since=2030-01-31 13:00:00+0100");
+        await RowsAsync("import", FileOf(With(found, "Bonn", "Kiel")), "--update");
+        var export = await RowsAsync("export", "-");
+        Assert.DoesNotContain("HasPaid", export, StringComparison.Ordinal);
+        await RunAsync(0, "backup", PathOf("backup"));
+        Assert.Equal(export, await RowsAsync("export", "-", "--backup", PathOf("backup")));
+
+        await StartAsync<Club<Home>>();
+        await RequireLoginsAsync();
+        await RowsAsync("import", FileOf(export));
+        var copy = TestState.Open<Club<NextHome>>(FileOf(await RowsAsync("export", "-")), "billing");
+        Assert.Equal(new("Kiel", 4), copy.State.People["ann"].Home);
+
+        void UseOneDirectory(SynodNodeOptions options) => options.DataDirectory = PathOf("data");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_unit_test_tries_a_version_on_an_export_or_a_backup()
+    {
+        await StartAsync<Club<NextHome>>();
+        await RequireLoginsAsync();
+        await RowsAsync("put", People, "ann", Ann);
+        await RowsAsync("export", PathOf("rows"));
+        await RunAsync(0, "backup", PathOf("backup"));
+
+        foreach (var file in new[] { PathOf("rows"), PathOf("backup") })
+        {
+            Assert.Equal(["ann"], TestState.Open<Club<NextHome>>(file, "billing").State.ByCity.Find("Ulm").Keys);
+            var refusal = Assert.Throws<StateFormatException>(() => TestState.Open<CarelessClub>(file, "billing"));
+            Assert.Contains("RowUpgrade.Remove(\"Home.Floor\")", refusal.Message, StringComparison.Ordinal);
+            Assert.Throws<ArgumentException>(() => TestState.Open<Club<NextHome>>(file, "biling"));
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_unit_test_finds_a_row_that_a_version_without_the_contract_cannot_read()
+    {
+        await StartAsync<Billing>();
+        await RequireLoginsAsync();
+        await RowsAsync("put", "billing/accounts", "large", "9000000000");
+        await RunAsync(0, "backup", PathOf("backup"));
+
+        Assert.Single(TestState.Open<Billing>(PathOf("backup"), "billing").State.Accounts);
+        var refusal = Assert.Throws<StateFormatException>(
+            () => TestState.Open<NextBilling>(PathOf("backup"), "billing"));
+        Assert.Contains("accounts[large]", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private static string With(string text, string from, string to) => text.Replace(from, to, StringComparison.Ordinal);
+}
