@@ -49,8 +49,12 @@ internal sealed class Instances(string system, string directory) : IDisposable
 
     public static async Task RunOneAsync(string system, int number, string directory)
     {
-        await using var bookings =
-            system == "synod" ? await SynodBookings.StartAsync(number, directory) : (IBookings)new PostgresBookings();
+        await using IBookings bookings = system switch
+        {
+            "synod" => await SynodBookings<Hall>.StartAsync(number, directory),
+            "older" => await SynodBookings<OlderHall>.StartAsync(number, directory),
+            _ => new PostgresBookings(),
+        };
         while (await Console.In.ReadLineAsync() is { } line)
         {
             if (line.Split(' ') is not [var load, var seconds])

@@ -1,35 +1,36 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
 using Synod.Embedding.Proposals;
 
 namespace Synod.Embedding.Bookings;
 
 /// <summary>The seats as typed state.</summary>
-internal sealed class SynodBookings(SynodNode node) : IBookings
+internal sealed class SynodBookings<T>(SynodNode node) : IBookings
+    where T : TypedStateMachine, IHall, new()
 {
-    private const int FirstPort = 24900;
     private const int RowsPerFill = 1000;
 
-    private readonly Replicated<Hall> _hall = node.StateMachine<Hall>("hall");
+    private static readonly int s_firstPort = typeof(T) == typeof(Hall) ? 24900 : 24905;
 
-    public static async Task<SynodBookings> StartAsync(int number, string directory, int members = Instances.Count)
+    private readonly Replicated<T> _hall = node.StateMachine<T>("hall");
+
+    public static async Task<SynodBookings<T>> StartAsync(int number, string directory, int members = Instances.Count)
     {
         var options = new SynodNodeOptions { Name = $"n{number}", DataDirectory = directory };
         options.RequestTimeout = TimeSpan.FromSeconds(30); // As in Npgsql.
         for (var member = 1; member <= members; member++)
         {
-            options.Members[$"n{member}"] = $"http://127.0.0.1:{FirstPort + member}";
+            options.Members[$"n{member}"] = $"http://127.0.0.1:{s_firstPort + member}";
         }
-        return new(await SynodNode.StartAsync(options.AddStateMachine<Hall>("hall")));
+        return new(await SynodNode.StartAsync(options.AddStateMachine<T>("hall")));
     }
 
     /// <summary>Reads the seats of random shows among a thousand rows and among a million, in turns.</summary>
     public static async Task MeasureRangesAsync(string directory)
     {
         const int Reads = 5000;
-        await using var alone = await StartAsync(1, directory, members: 1);
+        await using var alone = await SynodBookings<Hall>.StartAsync(1, directory, members: 1);
         (string Table, int Rows, List<double> Local, List<double> Linearizable)[] tables =
             [("few", 1000, [], []), ("many", 1_000_000, [], [])];
         var before = GC.GetTotalMemory(forceFullCollection: true);
@@ -68,7 +69,7 @@ internal sealed class SynodBookings(SynodNode node) : IBookings
     public Task<int> BookAsync(string seat, string customer) => _hall.ExecuteAsync(new Book(seat, customer));
 
     public Task<List<(string Seat, int Bookings)>> FindAsync(string customer) =>
-        _hall.ReadAsync(hall => hall.ByCustomer.Find(customer).Select(row => (row.Key, row.Value.Bookings)).ToList());
+        _hall.ReadAsync(hall => hall.Find(customer));
 
     public ValueTask DisposeAsync() => node.DisposeAsync();
 
@@ -80,28 +81,3 @@ internal sealed class SynodBookings(SynodNode node) : IBookings
         }
     }
 }
-
-internal sealed record Seat(string Customer, int Bookings);
-
-internal sealed class Hall() : TypedStateMachine(HallJson.Default)
-{
-    public Table<Seat> Seats => Of("seats");
-
-    public TableIndex<Seat> ByCustomer => Seats.Index(nameof(Seat.Customer));
-
-    public Table<Seat> Of(string name) => Table<Seat>(name);
-}
-
-internal sealed record Book(string Seat, string Customer) : ICommand<Hall, int>
-{
-    public int Apply(Hall state) => (state.Seats[Seat] = new(Customer, state.Seats[Seat].Bookings + 1)).Bookings;
-}
-
-internal sealed record Fill(string Table, int First, int Count) : ICommand<Hall, int>
-{
-    public int Apply(Hall state) => Enumerable.Range(First, Count)
-        .Count(seat => state.Of(Table).TryAdd(IBookings.SeatOf(seat), new(IBookings.CustomerOf(seat), 0)));
-}
-
-[JsonSerializable(typeof(Seat)), JsonSerializable(typeof(Book)), JsonSerializable(typeof(Fill))]
-internal sealed partial class HallJson : JsonSerializerContext;
