@@ -2,7 +2,7 @@
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
 
-internal sealed class Inventory() : TypedStateMachine(InventoryJson.Default)
+internal sealed class Inventory() : ContractState(InventoryJson.Default)
 {
     public Table<int> Stock => Table<int>("stock");
     public Table<Reserve> Orders => Table<Reserve>("orders");
@@ -20,7 +20,7 @@ internal sealed record Restock(string Item, ushort Count) : ICommand<Inventory, 
     public int Apply(Inventory state) => state.Add(Item, Count);
 }
 
-internal sealed record Reserve(string Order, string Item, ushort Count) : ICommand<Inventory, bool>
+internal sealed record Reserve(string Order, string Item, ushort Count) : OpenRecord, ICommand<Inventory, bool>
 {
     public bool Apply(Inventory state)
     {

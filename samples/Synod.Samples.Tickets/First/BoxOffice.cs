@@ -5,9 +5,9 @@ namespace Synod.Samples.Tickets.First;
 
 // page: tables
 // A seat is held until a time, or sold with a code. Its key is SHOW/SEAT.
-internal sealed record Seat(string Customer, DateTimeOffset? HeldUntil = null, string? Code = null);
+internal sealed record Seat(string Customer, DateTimeOffset? HeldUntil = null, string? Code = null) : OpenRecord;
 
-internal sealed class BoxOffice() : TypedStateMachine(TicketJson.Default)
+internal sealed class BoxOffice() : ContractState(TicketJson.Default)
 {
     public Table<Seat> Seats => Table<Seat>("seats");
     public TableIndex<Seat> ByCustomer => Seats.Index(nameof(Seat.Customer));

@@ -4,12 +4,13 @@ using Synod.Contracts.Typed;
 namespace Synod.Samples.Tickets.Second;
 
 // Customer has become Email, and Price is new. The first version keeps a price when it sells a seat.
-internal sealed record Seat(string Email, DateTimeOffset? HeldUntil = null, string? Code = null, decimal Price = 25);
+internal sealed record Seat(string Email, DateTimeOffset? HeldUntil = null, string? Code = null, decimal Price = 25)
+    : OpenRecord;
 
 internal readonly record struct VoucherId(long Number);
 
 // Only its method changes the balance.
-internal sealed class Voucher
+internal sealed record Voucher : OpenRecord
 {
     public decimal Balance { get; private set; }
 
@@ -20,7 +21,7 @@ internal sealed class Voucher
     }
 }
 
-internal sealed class BoxOffice() : TypedStateMachine(SecondJson.Default)
+internal sealed class BoxOffice() : ContractState(SecondJson.Default)
 {
     // The rows have Customer until all instances run this version.
     public Table<Seat> Seats => Table<Seat>("seats", RowUpgrade.Rename("Customer", nameof(Seat.Email)));

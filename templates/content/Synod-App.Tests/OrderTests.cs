@@ -22,6 +22,17 @@ public sealed class OrderTests
     }
 
     [Fact]
+    public void This_version_can_follow_the_released_one()
+    {
+        var present = StateShape.Of<OrderState>();
+        File.WriteAllText("present.json", present.ToString()); // With each release, copy it over released.json.
+
+        var conflicts = present.ConflictsWith(StateShape.Parse(File.ReadAllText("released.json")));
+
+        Assert.True(conflicts.Count == 0, string.Join('\n', conflicts));
+    }
+
+    [Fact]
     public async Task Each_application_has_a_cluster_of_its_own()
     {
         await using var first = NewApplication();

@@ -4,12 +4,13 @@ using Synod.Contracts.Typed;
 namespace AppNamespace;
 
 /// <summary>The data that all instances share. Only commands change it, as if they ran one at a time.</summary>
-public sealed class OrderState() : TypedStateMachine(OrderJson.Default)
+public sealed class OrderState() : ContractState(OrderJson.Default)
 {
     public Table<OrderRow> Orders => Table<OrderRow>("orders");
 }
 
-public sealed record OrderRow(string Item, bool IsShipped = false);
+/// <summary>A later version can add properties with defaults, and run beside this one.</summary>
+public sealed record OrderRow(string Item, bool IsShipped = false) : OpenRecord;
 
 /// <summary>Adds an order unless its id is in use, and returns the order with that id.</summary>
 public sealed record PlaceOrder(string Id, string Item) : ICommand<OrderState, OrderRow>

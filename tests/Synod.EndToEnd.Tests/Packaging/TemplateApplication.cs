@@ -27,7 +27,7 @@ internal sealed class TemplateApplication : IDisposable
         await feed.DotnetAsync("build", Name, "-warnaserror");
         // These processes have a low priority, so their first request can take long.
         var tests = await feed.DotnetAsync("test", Name, "--no-build", "-e", "Synod__RequestTimeout=00:01:00");
-        Assert.Matches("Failed: +0, Passed: +5", tests);
+        Assert.Matches("Failed: +0, Passed: +6", tests);
 
         using var cluster = feed.StartDotnet("run", "--no-build", "--project", $"{Name}/{Name}.Cluster", $"{_port}");
         var log = Task.WhenAll(cluster.StandardOutput.ReadToEndAsync(), cluster.StandardError.ReadToEndAsync());
@@ -38,6 +38,7 @@ internal sealed class TemplateApplication : IDisposable
             // The instances share a pipe of the log, so it ends only with the last of them.
             await PublishedApplication.UntilAsync(() => Task.FromResult(cluster.HasExited && log.IsCompleted));
             Assert.Equal(0, cluster.ExitCode);
+            Assert.DoesNotContain("remove Init", string.Concat(await log), StringComparison.Ordinal);
         }
         catch (Exception e)
         {

@@ -5,9 +5,9 @@ using Synod.Contracts.Typed;
 namespace Synod.Embedding.Tests.Recipes;
 
 // page: outbox-state
-internal sealed record Order(string Customer, string Item);
+internal sealed record Order(string Customer, string Item) : OpenRecord;
 
-internal sealed class Shop() : TypedStateMachine(OrderJson.Default)
+internal sealed class Shop() : ContractState(OrderJson.Default)
 {
     public Table<Order> Orders => Table<Order>("orders");
     public TableIndex<Order> ByCustomer => Orders.Index(nameof(Order.Customer));
