@@ -140,7 +140,7 @@ internal sealed record GetOnly
     public List<Tree> Trees { get; } = [];
 }
 
-internal sealed record Hiding
+internal sealed record Hiding : OpenRecord
 {
     internal int Secret { get; set; }
 }

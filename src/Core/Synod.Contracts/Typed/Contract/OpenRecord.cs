@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 
 namespace Synod.Contracts.Typed;
@@ -6,6 +7,7 @@ namespace Synod.Contracts.Typed;
 /// The base of a record in a <see cref="ContractState"/> that later versions can add properties to. The properties that
 /// this version lacks travel inside the object: <c>with</c> copies them, and <c>new</c> makes an object without them.
 /// </summary>
+[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.AllFields)]
 public abstract record OpenRecord
 {
     /// <summary>The unknown properties of a stored row that has none.</summary>

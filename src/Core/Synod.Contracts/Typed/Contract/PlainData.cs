@@ -111,7 +111,7 @@ internal static class PlainData
     private static FieldInfo? FieldWithoutProperty(JsonTypeInfo contract)
     {
         var stored = contract.Properties.Where(IsAutomatic).Select(SourceNameOf).ToList();
-        for (var type = contract.Type; type is not null && type != typeof(OpenRecord); type = type.BaseType)
+        for (var type = WithFields(contract.Type); type is not null && type != typeof(OpenRecord); type = type.BaseType)
         {
             foreach (var field in type.GetFields(StateJson.DeclaredFields))
             {
@@ -123,6 +123,15 @@ internal static class PlainData
         }
         return null;
     }
+
+    /// <summary>The same type. Trimming keeps the fields of open records only if code asks one for its type.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The JSON context keeps the type.")]
+    private static Type WithFields(Type type) => !type.IsAbstract && type.IsAssignableTo(typeof(OpenRecord))
+        ? TypeOf((OpenRecord)RuntimeHelpers.GetUninitializedObject(type))
+        : type;
+
+    [return: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.AllFields)]
+    private static Type TypeOf(OpenRecord record) => record.GetType();
 
     private static void AlwaysStore(JsonPropertyInfo property)
     {
