@@ -47,6 +47,20 @@ public sealed partial class AddedPropertyTests
     }
 
     [Fact]
+    public void A_command_that_cannot_store_all_defaults_from_the_clock_is_refused()
+    {
+        List<string> keys = [.. Enumerable.Range(0, 9).Select(static i => $"{i}".PadRight(100_000, 'k'))];
+        keys.ForEach(key => _rows.Run<Ledger<Booking>>(s => s.Bills[key] = new(1, 0)));
+
+        Assert.Throws<StateFormatException>(() => _rows.Run<Ledger<Dated>>(ReadAll));
+
+        keys.ForEach(key => _rows.Run<Ledger<Dated>>(s => Assert.Equal(1, s.Bills[key].Price)));
+        _rows.Run<Ledger<Dated>>(ReadAll);
+
+        static void ReadAll(Ledger<Dated> state) => Assert.Equal(9, state.Bills.Values.Sum(static each => each.Price));
+    }
+
+    [Fact]
     public void A_new_subtype_is_accepted_like_a_new_member_of_an_enum()
     {
         var released = StateShape.Of<Ledger<OldPayment>>();
@@ -110,6 +124,11 @@ public sealed partial class AddedPropertyTests
         public DateOnly Reminded { get; set; } = s_today;
     }
 
+    private sealed record Dated(decimal Price, decimal Paid)
+    {
+        public int Year { get; set; } = DateTime.UtcNow.Year;
+    }
+
     [JsonDerivedType(typeof(OldCash), "cash")]
     private abstract record OldPayment;
 
@@ -129,6 +148,7 @@ public sealed partial class AddedPropertyTests
     [JsonSerializable(typeof(Closed))]
     [JsonSerializable(typeof(Open))]
     [JsonSerializable(typeof(Reminding))]
+    [JsonSerializable(typeof(Dated))]
     [JsonSerializable(typeof(OldPayment))]
     [JsonSerializable(typeof(NewPayment))]
     private sealed partial class AddedJson : JsonSerializerContext;

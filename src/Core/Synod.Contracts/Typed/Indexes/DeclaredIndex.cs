@@ -111,7 +111,7 @@ internal sealed class DeclaredIndex
         {
             throw new StateFormatException(
                 $"{Format.Name}[{key}] has {id.Place.Path}.{id.Members.First().Key}, which the id in {Title} lacks. "
-                + "Add an upgrade that removes it.");
+                + "Declare RowUpgrade.Remove for it.");
         }
         return Definition.ValuesOf(row)
             == Definition.ValuesOf(new(_json.WriteWithNulls(read.Value, Format.Type), Format.Version));

@@ -26,7 +26,8 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
     public override object? Load(RowKey key, RowFormat format, Row row)
     {
         var value = Note(key, format, codec.Read(key, row, format));
-        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key)) && HasVaryingDefault(row, format))
+        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key))
+            && Lacks(row, format, static model => model.HasVaryingDefault))
         {
             (_incomplete ??= []).Add((key, format));
         }
@@ -83,14 +84,14 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         return changes;
     }
 
-    private bool HasVaryingDefault(Row row, RowFormat format) =>
+    private bool Lacks(Row row, RowFormat format, Predicate<PropertyModel> isWanted) =>
         JsonPlace.AllOf(format.Upgrade(Json.Stored.Parse(row.Json)!, row.Upgrades), Json.ContractOf(format.Type))
-            .Exists(static place => place.Node is JsonObject && PropertyModel.AllOf(place.Contract)
-                .Any(model => place.StoredNameOf(model.Property) is null && model.HasVaryingDefault));
+            .Exists(place => place.Node is JsonObject && PropertyModel.AllOf(place.Contract)
+                .Any(model => place.StoredNameOf(model.Property) is null && isWanted(model)));
 
     /// <summary>
     /// An object does not show whether the command has assigned today's default. So its row counts as changed, as long
-    /// as the transaction has room. Otherwise a command that only reads a large table would fail.
+    /// as the transaction has room. Beyond that, only a default that comes from a clock is worth a refusal.
     /// </summary>
     private void StoreVaryingDefaults()
     {
@@ -105,6 +106,12 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
             if (bytes <= CompletedBytesMax)
             {
                 base.Set(key, ValueOf(key)!, format, null);
+            }
+            else if (Lacks(_before.Find(key)!, format, static model => model.HasDefaultFromClock))
+            {
+                throw new StateFormatException(
+                    $"The command reads too many rows of {format.Name} that take a default from a clock, so it cannot "
+                    + "store them all. Give the property a fixed default, or first read the rows in smaller commands.");
             }
         }
 
