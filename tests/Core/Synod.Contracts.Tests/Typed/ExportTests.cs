@@ -90,6 +90,17 @@ public sealed class ExportTests
         Refused(reason, () => RolledBack().Import(Changed(Given(Sorted), right, wrong)));
 
     [Fact]
+    public void A_misspelt_null_does_not_become_a_default()
+    {
+        var line = Given(Sorted) with { Format = 0 };
+        var misspelt = Changed(line, "\"Stage\":\"Out\"", "\"Stge\":null");
+
+        Refused("no property $.Stge", () => new TestState<Inferred>().Import(misspelt));
+        Refused("no property $.Stge", () => new TestState<Shop<Rental1>>().Import(misspelt));
+        new TestState<Inferred>().Import(Changed(line, "\"Cents\"", "\"Deleted\":null,\"Cents\""));
+    }
+
+    [Fact]
     public void A_number_keeps_the_name_that_it_had_in_the_export()
     {
         var line = RolledBack().Export().Single();

@@ -103,7 +103,7 @@ internal sealed class GivenContractRow(ExportedRow line, RowFormat format, Typed
         value = Codec.Upgraded(Line.Key, value, Format.Version, Format)!;
         foreach (var property in LooseProperty.AllIn(value, Own).Where(each => !IsCarried(each, present)))
         {
-            if (!IsNoData(property))
+            if (!IsResult(property))
             {
                 RequireResult(property, value);
             }

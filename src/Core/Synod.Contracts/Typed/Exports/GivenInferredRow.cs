@@ -64,7 +64,7 @@ internal sealed class GivenInferredRow(ExportedRow line, RowFormat format, Typed
         RequireSameNames(StoredEnum.AllOf(places, upgraded.UpgradesOf).Where(each => each.Upgrades == Version));
         var isCarried = LooseProperty.AllOf(places.Select(UnknownMembers.TakeFrom).OfType<UnknownMembers>())
             .ToLookup(each => Lists(Line.Unknown, each.Path));
-        if (isCarried[false].FirstOrDefault(each => !IsNoData(each)) is { } misspelt)
+        if (isCarried[false].FirstOrDefault(each => !IsResult(each) && !IsSpareNull(each, places)) is { } misspelt)
         {
             throw Misspelt(misspelt);
         }
@@ -77,6 +77,14 @@ internal sealed class GivenInferredRow(ExportedRow line, RowFormat format, Typed
         var given = WithoutResults(Spelling.Normalize(upgraded.Node!, ContractOfRow));
         return (Advised(given, mustBeWhole ? ReadWhole : ReadExported), [.. isCarried[true]]);
     }
+
+    /// <summary>A deleted property can have left a null. Beside an absent property, it can be a misspelling.</summary>
+    private bool IsSpareNull(LooseProperty property, List<JsonPlace> places) =>
+        Line.Format is not null && property.Value is null
+        && places.Where(place => place.Node == property.Owner).All(static place => PropertyModel.AllOf(place.Contract)
+            .All(model => place.StoredNameOf(model.Property) is not null || model.Role != PropertyRole.Stored
+                || (model.Absent.Kind == Absence.Zero && AbsentValue.ZeroOf(model.Property.PropertyType) is null)
+                || model.MayBeOmitted));
 
     private object? ReadWhole(byte[] given)
     {

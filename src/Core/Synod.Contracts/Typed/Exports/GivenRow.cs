@@ -89,10 +89,10 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
     /// <summary>Whether a list of the line has a path of the present format.</summary>
     protected bool Lists(string[]? paths, string path) => (paths ?? []).Any(each => PresentPathOf(each) == path);
 
-    /// <summary>Whether an export has this property only as the result of a calculation, or as a null.</summary>
-    protected bool IsNoData(LooseProperty property) => Lists(line.Calculated, property.Path)
-        || (line.Format is not null && (property.Value is null
-            || Lists(new StoredExport(work.Rows).CalculationsOf(line.Key, Version), property.Path)));
+    /// <summary>Whether an export has this property only as the result of a calculation.</summary>
+    protected bool IsResult(LooseProperty property) => Lists(line.Calculated, property.Path)
+        || (line.Format is not null
+            && Lists(new StoredExport(work.Rows).CalculationsOf(line.Key, Version), property.Path));
 
     /// <summary>Checks that numbers have the names that they had in the export.</summary>
     protected void RequireSameNames(IEnumerable<StoredEnum> values)

@@ -12,8 +12,6 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
 
     public JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = options.MaxDepth });
 
-    public byte[] WriteWithNulls(object? value, Type type) => plain.WriteWithNulls(value, type);
-
     public List<StoredEnum> EnumsOf(byte[] json, Type type, uint upgrades) => HasEnums(type)
         ? StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), plain.ContractOf(type), HasEnums), _ => upgrades)
         : [];
