@@ -99,8 +99,10 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         {
             return;
         }
-        var bytes = Changed().Sum(row => BytesOf(row.Key, row.Json)) + OwnRows.Sum(static own => own.Row?.Bytes ?? 0);
-        foreach (var (key, format) in _incomplete.Where(each => JsonBefore(each.Key) is not null))
+        var changed = Changed();
+        SortedSet<RowKey> stored = [.. changed.Select(static row => row.Key)];
+        var bytes = changed.Sum(row => BytesOf(row.Key, row.Json)) + OwnRows.Sum(static own => own.Row?.Bytes ?? 0);
+        foreach (var (key, format) in _incomplete.Where(each => !stored.Contains(each.Key)))
         {
             bytes += BytesOf(key, JsonBefore(key)!);
             if (bytes <= CompletedBytesMax)
