@@ -13,6 +13,10 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
     private readonly ContractCodec _codec = new(work.Rows, work.Json);
     private readonly AnswerFormats _formats = new(work.Schema, work.Json, type);
 
+    /// <summary>The catalogs guard the enums of rows.</summary>
+    private bool HasUnguardedEnums =>
+        _own.Enums.Except(work.Schema.Formats.SelectMany(format => _json.PlainTypeOf(format.Type).Enums)).Any();
+
     public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
     {
         var what = $"The answer {type.Name}";
@@ -34,7 +38,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
             }
             return RowText.Parse(row.Json);
         });
-        return (written, EnumsOf(written));
+        return (written, HasUnguardedEnums && FitsExactly(written) ? EnumsOf(written) : null);
     }
 
     public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
@@ -53,7 +57,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         var bytes = RowText.BytesOf(node);
         return _own.Layout.FirstMismatchIn(bytes) is { } mismatch
             ? throw Refusal(what, mismatch.ToString())
-            : (_json.Read(bytes, type, what, IAnswers.Remedy), EnumsOf(stored));
+            : (_json.Read(bytes, type, what, IAnswers.Remedy), CanCompareEnums(stored, note) ? EnumsOf(stored) : null);
     }
 
     private byte[] Upgraded(byte[] stored, AnswerNote note, string what)
@@ -86,12 +90,25 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
     }
 
-    /// <summary>The catalogs guard the enums of rows. Two checksums compare only for the same properties.</summary>
-    private List<StoredEnum>? EnumsOf(byte[] json) =>
-        _own.Enums.Except(work.Schema.Formats.SelectMany(format => _json.PlainTypeOf(format.Type).Enums)).Any()
-        && _own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null
-            ? _json.Stored.EnumsOf(json, type, 0)
-            : null;
+    /// <summary>The kept checksum can also cover enums of calculations, and of rows of another version.</summary>
+    private bool CanCompareEnums(byte[] stored, AnswerNote? note) =>
+        HasUnguardedEnums && (FitsExactly(stored) || (note is not null && ShowsAllEnums(stored, note)));
+
+    private bool ShowsAllEnums(byte[] stored, AnswerNote note)
+    {
+        var isOlder = false;
+        _formats.Convert(stored, note.Versions, (format, _) =>
+        {
+            isOlder |= note.Versions.Find(kept => kept.Format == format.Name).Version < format.Version;
+            return null;
+        });
+        return !isOlder && _own.Layout.ObjectsIn(RowText.Parse(stored)).All(each => each.UnknownNames.TrueForAll(
+            name => !each.Layout.Shape.IsOpen && note.Store($"{each.Layout.Shape.Path}.{name}")));
+    }
+
+    private bool FitsExactly(byte[] json) => _own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null;
+
+    private List<StoredEnum> EnumsOf(byte[] json) => _json.Stored.EnumsOf(json, type, 0);
 
     private StateFormatException Refusal(string what, string reason) =>
         new($"{type.Name} cannot be read from {what}: {reason}.{IAnswers.Remedy}");
