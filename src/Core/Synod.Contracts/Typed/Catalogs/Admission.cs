@@ -109,14 +109,15 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
             change.Return(catalog);
         }
         Records.AddRange(catalog.RowsFor(table.Name));
-        return [.. move.Problems, .. change.Problems, .. ProblemsOfInnerIndexes(table)];
+        return [.. move.Problems, .. change.Problems, .. ProblemsOfInnerIndexes(table, isMove)];
     }
 
     /// <summary>A member without the contract can run a release of Synod that cannot keep such an index.</summary>
-    private IEnumerable<string> ProblemsOfInnerIndexes(TableShape table) =>
+    private IEnumerable<string> ProblemsOfInnerIndexes(TableShape table, bool isMove) =>
         from path in table.Indexed ?? []
         where RowPath.ParentOf(path) != RowPath.Root
         where Running.Any(static shape => !Array.TrueForAll(shape.Tables, static each => each.HasContract))
+            || (isMove && members.All.Any(member => member != members.Self && InstanceShape.Of(member, rows) is null))
         select $"the index on {RowPath.Shown(path)} needs {nameof(ContractState)} on all members. Add it later.";
 
     /// <summary>The newest format that rows can have.</summary>

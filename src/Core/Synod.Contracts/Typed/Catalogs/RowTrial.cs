@@ -9,11 +9,16 @@ internal sealed class RowTrial
     /// <summary>A registration runs again after a conflict, and must then be quick.</summary>
     private ulong _triedUpTo;
 
+    /// <summary>Other writers yield to a repeated registration, so only the next one looks for a repair.</summary>
+    private string? _problem;
+
     /// <param name="work">Has the types.</param>
     /// <param name="rows">The state with the records of the admission.</param>
     /// <param name="isNew">Whether it is the newest version, which must know every property.</param>
     /// <returns>The first problem, or null.</returns>
-    public string? Run(UnitOfWork work, Rows rows, bool isNew)
+    public string? Run(UnitOfWork work, Rows rows, bool isNew) => _problem ??= FindProblem(work, rows, isNew);
+
+    private string? FindProblem(UnitOfWork work, Rows rows, bool isNew)
     {
         var codec = new ContractCodec(rows, work.Json);
         RowKey tried = default;

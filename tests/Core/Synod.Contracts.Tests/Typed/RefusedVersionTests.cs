@@ -1,0 +1,56 @@
+using Synod.Contracts.Tests.Typed.Histories;
+using Synod.Contracts.Typed;
+using static Synod.Contracts.Tests.Typed.Ledgers;
+
+namespace Synod.Contracts.Tests.Typed;
+
+/// <summary>A version that cannot run must not harm the members that do.</summary>
+public sealed class RefusedVersionTests
+{
+    private readonly Replica _replica = new(2);
+
+    [Fact]
+    public void A_refusal_does_not_try_the_rows_again_while_other_writers_yield_to_it()
+    {
+        var old = _replica.Deploy(Version<Ledger<Entry<int>>>(), 0, 1);
+        _replica.Store(old, new Entry<int>(-1));
+        var reads = 0;
+        var next = Version<Ledger<Entry<long>>>(RowUpgrade.Convert(
+            "Cents",
+            cents =>
+            {
+                reads++;
+                return (uint)cents!;
+            },
+            static cents => (int)cents!));
+        var registration = _replica.RegistrationOf(0);
+        var (first, _) = _replica.Prepare(next, registration.Step);
+        _replica.Store(old, new Entry<int>(1), "b");
+        Assert.False(_replica.TryCommit(first));
+        reads = 0;
+
+        _replica.Execute(next, registration.Step);
+
+        Assert.Contains("entries[a]", registration.Refusal, StringComparison.Ordinal);
+        Assert.Equal(0, reads);
+        _replica.Store(old, new Entry<int>(1));
+        Assert.Null(_replica.Start(0, next));
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void An_inner_index_waits_for_a_member_that_can_run_an_earlier_release(bool hasRegistered)
+    {
+        var old = _replica.Deploy(Version<OlderLedger<Entry<Money>>>(), hasRegistered ? [0, 1] : [0]);
+        _replica.Store(old, new Entry<Money>(new(1, "EUR")));
+        var next = Version<IndexedLedger>();
+
+        Assert.Contains("on all members", _replica.Start(0, next), StringComparison.Ordinal);
+        _replica.Deploy(next, 1, 0);
+    }
+
+    private sealed class IndexedLedger : Ledger<Entry<Money>>
+    {
+        public TableIndex<Entry<Money>> ByCurrency => Entries.Index("Cents.Currency");
+    }
+}
