@@ -20,6 +20,7 @@ internal sealed class StoredCommand<TState> : IWork
     private readonly Type _answerType;
     private readonly string? _requestId;
     private readonly byte[] _bytes;
+    private readonly byte[] _identity;
 
     /// <exception cref="StateFormatException">It does not survive JSON, or its Apply is asynchronous.</exception>
     public StoredCommand(StateJson json, ICommand<TState> command, string? requestId)
@@ -30,12 +31,13 @@ internal sealed class StoredCommand<TState> : IWork
             throw new StateFormatException($"{_type.Name}.Apply must not be asynchronous. Wait before the command.");
         }
         _bytes = json.Verified(json.Write(command, _type), _type);
+        _identity = requestId is null ? _bytes : json.Commands?.Of(command) ?? _bytes;
     }
 
     public string Name => _type.Name;
 
     /// <summary>Tells a retry from another command with the same request id.</summary>
-    private uint Checksum => Crc32C.Of(_bytes, Crc32C.Of(Encoding.UTF8.GetBytes(_type.Name)));
+    private uint Checksum => Crc32C.Of(_identity, Crc32C.Of(Encoding.UTF8.GetBytes(_type.Name)));
 
     private string What => $"the answer to the request id {_requestId}";
 
@@ -63,7 +65,7 @@ internal sealed class StoredCommand<TState> : IWork
 
     private Row RowOf(object? answer, UnitOfWork work)
     {
-        var note = AnswerNote.Of(_type, _bytes, _answerType, _json);
+        var note = AnswerNote.Of(_type, _identity, _answerType, _json);
         var (written, enums) = AnswersIn(work).Write(answer, note);
         byte[] record = [0, 0, 0, 0, .. written, 0, .. note.ToBytes()];
         BinaryPrimitives.WriteUInt32LittleEndian(record, Checksum);
@@ -79,7 +81,7 @@ internal sealed class StoredCommand<TState> : IWork
         var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1));
         var isIdentical = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json) == Checksum;
         if (!isIdentical && note?.IsOtherVersionOf(
-            AnswerNote.Of(_type, _bytes, _answerType, _json), typeof(ICommand<TState>)) != true)
+            AnswerNote.Of(_type, _identity, _answerType, _json), typeof(ICommand<TState>)) != true)
         {
             throw new RequestIdReusedException(_requestId!, note is not null ? ""
                 : $" If {Name} has changed, another version of the application may have carried out this one.");
@@ -93,5 +95,5 @@ internal sealed class StoredCommand<TState> : IWork
     }
 
     private uint ChecksumWith(List<StoredEnum> answer) =>
-        StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_bytes, _type, 0)));
+        StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_identity, _type, 0)));
 }

@@ -42,6 +42,7 @@ internal sealed partial class StateJson
         };
         if (hasContract)
         {
+            Commands = new(Options, types);
             Options.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
             Options.PropertyNameCaseInsensitive = false;
             Options.MakeReadOnly();
@@ -58,6 +59,9 @@ internal sealed partial class StateJson
     public bool HasContract { get; }
 
     public JsonSerializerOptions Options { get; }
+
+    /// <summary>Null without the contract, where its usual JSON identifies a command.</summary>
+    public CommandIdentity? Commands { get; }
 
     public StoredJson Stored { get; }
 
