@@ -169,6 +169,11 @@
     - href: decisions/0115-an-uncertain-value-is-marked-and-only-its-reader-fails.md
     - href: decisions/0116-a-member-counts-only-with-a-proof.md
     - href: decisions/0119-a-guard-process-ends-the-command-of-a-lock.md
+    - href: decisions/0117-an-application-updates-a-register-by-compare-and-set.md
+    - href: decisions/0120-a-member-can-require-users-before-the-cluster-has-them.md
+    - href: decisions/0121-the-files-of-a-deployment-follow-from-one-plan.md
+    - href: decisions/0123-revocations-are-kept-in-the-cluster.md
+    - href: decisions/0124-rows-have-a-contract.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md
