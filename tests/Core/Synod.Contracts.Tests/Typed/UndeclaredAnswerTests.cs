@@ -50,7 +50,7 @@ public sealed partial class UndeclaredAnswerTests
         public T Apply(Till state) => Answer!;
     }
 
-    private sealed record Brief<T>(T Verdict);
+    private sealed record Brief<T>(T Verdict) : OpenRecord;
 
     private sealed record Full<T>(T Verdict, int Fee = 7);
 

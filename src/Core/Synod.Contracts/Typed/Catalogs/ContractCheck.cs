@@ -49,7 +49,9 @@ internal static class ContractCheck
             return null;
         }
         var result = upgrade.To is null ? upgrade.Pattern : RowPath.Of(upgrade.To);
-        if (RowPath.NameOf(upgrade.Pattern) is null || RowPath.ParentOf(result) != RowPath.ParentOf(upgrade.Pattern))
+        var hasTarget = RowPath.NameOf(upgrade.Pattern) is not null
+            || upgrade.Converted?.EndsWith(RowPath.Items, StringComparison.Ordinal) == true;
+        if (!hasTarget || RowPath.ParentOf(result) != RowPath.ParentOf(upgrade.Pattern))
         {
             return $"{upgrade} must name a property, and leave it in its object. Otherwise use RowUpgrade.TwoWay.";
         }

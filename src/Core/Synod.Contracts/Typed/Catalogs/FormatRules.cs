@@ -100,8 +100,8 @@ internal static class FormatRules
         var name = RowPath.Shown(added.Path);
         if (!owner.IsOpen)
         {
-            return $"{name} is new in a closed value. Derive its record from {nameof(OpenRecord)} and deploy that "
-                + $"first, or declare {RowUpgrade.ConverterOf(owner.Path)}.";
+            return $"{name} is new in a closed value. Declare {RowUpgrade.ConverterOf(owner.Path)}. Or make its type "
+                + $"a record class that derives from {nameof(OpenRecord)}, and deploy that first.";
         }
         return added.Default is not null ? null
             : $"{name} is new and has no default. Make it nullable, give its parameter a default, or add "

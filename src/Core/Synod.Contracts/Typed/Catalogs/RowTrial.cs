@@ -20,7 +20,7 @@ internal sealed class RowTrial
 
     private string? FindProblem(UnitOfWork work, Rows rows, bool isNew)
     {
-        var codec = new ContractCodec(rows, work.Json);
+        var codec = new ContractCodec(rows, work.Json) { BeforeAdmission = work.Rows };
         RowKey tried = default;
         try
         {

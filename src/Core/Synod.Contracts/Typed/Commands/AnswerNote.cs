@@ -24,7 +24,12 @@ internal sealed record AnswerNote(
     /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
 
+    /// <summary>With the contract: checksums of the enums that no catalog guards, and of their names.</summary>
+    public List<(uint Value, uint Names)> Enums { get; } = [];
+
     public bool AreDescribed => CalculatedPaths is not null;
+
+    private string ClassName => Command.Split(',', '[')[0].Split('.', '+')[^1];
 
     public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
         s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
@@ -56,6 +61,12 @@ internal sealed record AnswerNote(
         {
             note.CalculatedPaths[i] = reader.U32();
         }
+        while (reader is { IsAtEnd: false, IsBad: false })
+        {
+            var value = reader.U32();
+            var names = reader.U32();
+            note.Enums.Add((value, names));
+        }
         return note;
     }
 
@@ -83,6 +94,11 @@ internal sealed record AnswerNote(
             into.U32((uint)calculated.Length);
             Array.ForEach(calculated, into.U32);
         }
+        foreach (var (value, names) in Enums)
+        {
+            into.U32(value);
+            into.U32(names);
+        }
         return into.Span.ToArray();
     }
 
@@ -96,7 +112,8 @@ internal sealed record AnswerNote(
     /// </summary>
     /// <param name="now">The note of the repeated command.</param>
     /// <param name="commands">The interface of the commands of the state.</param>
-    public bool IsOtherVersionOf(AnswerNote now, Type commands)
+    /// <param name="mayConvert">Whether the others can also be converted, if the class has kept its name.</param>
+    public bool IsOtherVersionOf(AnswerNote now, Type commands, bool mayConvert)
     {
         // Where trimming hides the own class from the search, it could also hide the stored one.
         if (Command == now.Command ? Shape == now.Shape : IsCommand(Command) || !IsCommand(now.Command))
@@ -104,6 +121,10 @@ internal sealed record AnswerNote(
             return false;
         }
         var (own, others) = (Values.Except(now.Values).ToList(), now.Values.Except(Values).ToList());
+        if (mayConvert && ClassName == now.ClassName)
+        {
+            return !own.Exists(each => others.Exists(other => other.Path == each.Path));
+        }
         var (fewer, more) = own.Count < others.Count ? (own, others) : (others, own);
         var rest = more.ConvertAll(static each => each.Value);
         return fewer.TrueForAll(each => !more.Exists(other => other.Path == each.Path) && rest.Remove(each.Value));

@@ -80,11 +80,9 @@ internal sealed class StoredCommand<TState> : IWork
         var end = Array.IndexOf(content, (byte)0);
         var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1));
         var isIdentical = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json) == Checksum;
-        if (!isIdentical && note?.IsOtherVersionOf(
-            AnswerNote.Of(_type, _identity, _answerType, _json), typeof(ICommand<TState>)) != true)
+        if (!isIdentical)
         {
-            throw new RequestIdReusedException(_requestId!, note is not null ? ""
-                : $" If {Name} has changed, another version of the application may have carried out this one.");
+            RequireOtherVersion(note);
         }
         var (answer, enums) = AnswersIn(work).Read(end < 0 ? content : content[..end], note, What);
         return kept.Upgrades == 0 || !isIdentical || enums is null || kept.Upgrades == ChecksumWith(enums)
@@ -92,6 +90,17 @@ internal sealed class StoredCommand<TState> : IWork
             : throw new StateFormatException(
                 $"{_answerType.Name} cannot be read from {What}: an enum in it or in {Name} has changed."
                 + IAnswers.Remedy);
+    }
+
+    private void RequireOtherVersion(AnswerNote? kept)
+    {
+        var own = AnswerNote.Of(_type, _identity, _answerType, _json);
+        if (kept?.IsOtherVersionOf(own, typeof(ICommand<TState>), mayConvert: _json.HasContract) != true)
+        {
+            var isCertain = kept is not null && (kept.Shape == own.Shape || !_json.HasContract);
+            throw new RequestIdReusedException(_requestId!, isCertain ? ""
+                : $" If {Name} has changed, another version of the application may have carried out this one.");
+        }
     }
 
     private uint ChecksumWith(List<StoredEnum> answer) =>

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
@@ -14,8 +15,10 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
     private readonly AnswerFormats _formats = new(work.Schema, work.Json, type);
 
     /// <summary>The catalogs guard the enums of rows.</summary>
-    private bool HasUnguardedEnums =>
-        _own.Enums.Except(work.Schema.Formats.SelectMany(format => _json.PlainTypeOf(format.Type).Enums)).Any();
+    private List<Type> UnguardedEnums => field ??=
+        [.. _own.Enums.Except(work.Schema.Formats.SelectMany(format => _json.PlainTypeOf(format.Type).Enums))];
+
+    private bool HasUnguardedEnums => UnguardedEnums.Count > 0;
 
     public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
     {
@@ -38,6 +41,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
             }
             return RowText.Parse(row.Json);
         });
+        note.Enums.AddRange(NamesIn(own));
         return (written, HasUnguardedEnums && FitsExactly(written) ? EnumsOf(written) : null);
     }
 
@@ -55,6 +59,11 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         }
         _own.Layout.Complete(node);
         var bytes = RowText.BytesOf(node);
+        if (NamesIn(bytes).Any(
+            now => note?.Enums.Exists(kept => kept.Value == now.Value && kept.Names != now.Names) == true))
+        {
+            throw Refusal(what, "an enum in it has changed");
+        }
         return _own.Layout.FirstMismatchIn(bytes) is { } mismatch
             ? throw Refusal(what, mismatch.ToString())
             : (_json.Read(bytes, type, what, IAnswers.Remedy), CanCompareEnums(stored, note) ? EnumsOf(stored) : null);
@@ -90,7 +99,10 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
     }
 
-    /// <summary>The kept checksum can also cover enums of calculations, and of rows of another version.</summary>
+    /// <summary>
+    /// An answer from before the contract has only one checksum. That can also cover enums of calculations, and of rows
+    /// of another version.
+    /// </summary>
     private bool CanCompareEnums(byte[] stored, AnswerNote? note) =>
         HasUnguardedEnums && (FitsExactly(stored) || (note is not null && ShowsAllEnums(stored, note)));
 
@@ -105,6 +117,12 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         return !isOlder && _own.Layout.ObjectsIn(RowText.Parse(stored)).All(each => each.UnknownNames.TrueForAll(
             name => !each.Layout.Shape.IsOpen && note.Store($"{each.Layout.Shape.Path}.{name}")));
     }
+
+    private IEnumerable<(uint Value, uint Names)> NamesIn(byte[] json) =>
+        from each in HasUnguardedEnums ? EnumsOf(json) : []
+        where UnguardedEnums.Contains(each.Type)
+        let value = FormattableString.Invariant($"{each.Path}={each.Number}")
+        select (Crc32C.Of(Encoding.UTF8.GetBytes(value)), StoredEnum.ChecksumOf([each]));
 
     private bool FitsExactly(byte[] json) => _own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null;
 

@@ -11,6 +11,9 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
     /// <summary>A range reads many rows of one table. Any thread may replace it.</summary>
     private TableRules? _last;
 
+    /// <summary>For an admission: the state before it, in which the new upgrades are not yet agreed.</summary>
+    public Rows? BeforeAdmission { get; init; }
+
     /// <exception cref="StateFormatException">The cluster has not recorded this version of the table.</exception>
     public TableRules RulesOf(RowFormat format)
     {
@@ -54,7 +57,8 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         var rules = RulesOf(format);
         try
         {
-            return rules.Upgrade(value, from, keepsRemoved ? format.UpgradesIn(rows) : format.Upgrades);
+            var newSince = BeforeAdmission is { } before ? format.WrittenVersionIn(before) : rules.Written;
+            return rules.Upgrade(value, from, keepsRemoved ? format.UpgradesIn(rows) : format.Upgrades, newSince);
         }
 #pragma warning disable CA1031 // An upgrade can throw anything, and its exception does not name the row.
         catch (Exception e)
@@ -120,13 +124,15 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
             var expected = rules.Downgrade(RowText.Parse(own), format, format.Version);
             return rules.Own.Layout.FirstMismatchIn(again) is null && JsonNode.DeepEquals(spelled, expected)
                 ? older
-                : throw new JsonException("The upgrade gives another value.");
+                : throw new JsonException($"{LostValue.Between(expected, spelled) ?? "It comes back changed"}.");
         }
 #pragma warning disable CA1031 // A downgrade can throw anything for a value that the old format cannot hold.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            throw RowFormat.NeedsNewVersion(what, e);
+            throw new StateFormatException(
+                $"{what} does not survive the downgrade to the format of the other instances: {e.Message} Unless a "
+                + "conversion is wrong, it can be stored when the deployment has ended.", e);
         }
     }
 }

@@ -71,6 +71,7 @@ internal sealed class PlainType
     {
         { Property: { } property } => (_outer[^1].Type, property.Name),
         { Path: RowPath.Root } when shape.Kind == ValueShape.Object => (place.PlainType, null),
+        _ when _values is [.., { Source: var (owner, collection) }] => (owner, collection + RowPath.Items),
         _ => null,
     };
 

@@ -79,16 +79,18 @@ internal sealed class TableRules
         _hasAllProperties && Own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null;
 
     /// <summary>Each upgrade gets a whole value of its format, however old the row is.</summary>
-    public JsonNode? Upgrade(JsonNode? value, uint from, Func<JsonNode, JsonNode>[] upgrades)
+    /// <param name="value">It may be changed.</param>
+    /// <param name="from">Its format.</param>
+    /// <param name="upgrades">Those up to the wanted format.</param>
+    /// <param name="newSince">The conversions of this deployment begin here. By default, they are pending.</param>
+    public JsonNode? Upgrade(JsonNode? value, uint from, Func<JsonNode, JsonNode>[] upgrades, uint? newSince = null)
     {
         for (var version = from; version < upgrades.Length; version++)
         {
             _layouts[version].Complete(value);
-            value = upgrades[version](value!);
-            if (RowUpgrade.ShapeOf(upgrades[version]).IsFunction)
-            {
-                value = RowText.Reparsed(value);
-            }
+            value = RowUpgrade.ShapeOf(upgrades[version]).IsFunction
+                ? Convert(value!, upgrades[version], version, mustReverse: version >= (newSince ?? Written))
+                : upgrades[version](value!);
         }
         _layouts[upgrades.Length].Complete(value);
         if (Written < upgrades.Length)
@@ -112,6 +114,21 @@ internal sealed class TableRules
         }
         DropRemoved(_layouts[to].ObjectsIn(value)); // An object can come from a table with other upgrades.
         return value;
+    }
+
+    /// <summary>A division of integers would otherwise destroy amounts, and a rollback would not help.</summary>
+    private JsonNode? Convert(JsonNode value, Func<JsonNode, JsonNode> upgrade, uint version, bool mustReverse)
+    {
+        if (!mustReverse || upgrade.Target is not TwoWayUpgrade { IsLossy: false } conversion)
+        {
+            return RowText.Reparsed(upgrade(value));
+        }
+        var converted = RowText.Reparsed(upgrade(value.DeepClone()))!;
+        _layouts[version + 1].Complete(converted);
+        var back = RowText.Reparsed(conversion.Downgrade(converted.DeepClone()));
+        _layouts[version].Complete(back);
+        return LostValue.Between(value, back) is not { } loss ? converted : throw new StateFormatException(
+            $"{conversion.Shape} loses data: {loss}. Correct it, or wrap it in RowUpgrade.Lossy if you mean that.");
     }
 
     private static PropertyRemoval? UnusedRemovalOf(UpgradeShape upgrade, ValueShape[] before) =>

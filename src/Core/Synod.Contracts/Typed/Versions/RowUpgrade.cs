@@ -56,6 +56,17 @@ public static class RowUpgrade
         return new PropertyConversion(path, upgrade, downgrade).Upgrade;
     }
 
+    /// <summary>
+    /// Allows a conversion to lose data on purpose. Otherwise a <see cref="ContractState"/> refuses a new conversion
+    /// whose way back does not give the stored value.
+    /// </summary>
+    /// <param name="conversion">The result of <see cref="Convert"/> or <see cref="TwoWay"/>.</param>
+    public static Func<JsonNode, JsonNode> Lossy(Func<JsonNode, JsonNode> conversion)
+    {
+        ArgumentNullException.ThrowIfNull(conversion);
+        return conversion.Target is TwoWayUpgrade twoWay ? twoWay.AsLossy().Upgrade : conversion;
+    }
+
     /// <summary>The call that converts the value at a path.</summary>
     internal static string ConverterOf(string path) => path switch
     {

@@ -7,6 +7,16 @@ internal abstract class TwoWayUpgrade
 {
     public abstract UpgradeShape Shape { get; }
 
+    /// <summary>See <see cref="RowUpgrade.Lossy"/>.</summary>
+    public bool IsLossy { get; private set; }
+
+    public TwoWayUpgrade AsLossy()
+    {
+        var copy = (TwoWayUpgrade)MemberwiseClone();
+        copy.IsLossy = true;
+        return copy;
+    }
+
     public abstract JsonNode Upgrade(JsonNode row);
 
     public abstract JsonNode Downgrade(JsonNode row);
@@ -43,13 +53,27 @@ internal sealed class PropertyConversion(
     public override JsonNode Downgrade(JsonNode row) => Convert(row, downgrade);
 
     /// <summary>A node can have only one parent, so the function gets a copy, and may return a part of it.</summary>
-    private JsonNode Convert(JsonNode row, Func<JsonNode?, JsonNode?> function) => ChangeOwners(row, (owner, name) =>
+    private JsonNode Convert(JsonNode row, Func<JsonNode?, JsonNode?> function)
     {
-        if (owner.TryGetPropertyValue(name, out var value))
+        var name = RowPath.NameOf(Shape.Pattern);
+        foreach (var owner in RowPath.Find(row, RowPath.ParentOf(Shape.Pattern)))
         {
-            owner[name] = function(value?.DeepClone())?.DeepClone();
+            foreach (var index in IndexesIn(owner, name))
+            {
+                owner[index] = function(owner[index]?.DeepClone())?.DeepClone();
+            }
         }
-    });
+        return row;
+    }
+
+    /// <summary>The place of a property, or without a name those of all items.</summary>
+    private static IEnumerable<int> IndexesIn(JsonNode owner, string? name) => (owner, name) switch
+    {
+        (JsonArray items, null) => Enumerable.Range(0, items.Count),
+        (JsonObject entries, null) => Enumerable.Range(0, entries.Count),
+        (JsonObject members, _) when members.IndexOf(name) is >= 0 and var index => [index],
+        _ => [],
+    };
 }
 
 internal sealed class PropertyRename(string from, string to) : TwoWayUpgrade

@@ -46,6 +46,7 @@ internal sealed record UpgradeShape(
     {
         { From: not null } => $"RowUpgrade.Rename(\"{From}\", \"{RowPath.NameOf(RowPath.Of(To!))}\")",
         { Removed: not null } => $"RowUpgrade.Remove(\"{Removed}\")",
+        { Converted: not null } => $"RowUpgrade.Convert(\"{Converted}\", ...)",
         { IsTwoWay: true } => RowUpgrade.ConverterOf(Pattern),
         _ => "a function",
     };

@@ -1,0 +1,27 @@
+using System.Text.Json.Nodes;
+
+namespace Synod.Contracts.Typed;
+
+/// <summary>Compares a value with what is left of it after a conversion and its way back.</summary>
+internal static class LostValue
+{
+    /// <summary>The first place that differs, with both values; null if the result only has more properties.</summary>
+    public static string? Between(JsonNode? before, JsonNode? after, string path = RowPath.Root) =>
+        (before, after) switch
+        {
+            (JsonObject one, JsonObject other) => FirstOf(one.Select(each => other.ContainsKey(each.Key)
+                ? Between(each.Value, other[each.Key], $"{path}.{each.Key}")
+                : $"{RowPath.Shown($"{path}.{each.Key}")} does not come back")),
+            (JsonArray one, JsonArray other) when one.Count == other.Count =>
+                FirstOf(one.Zip(other, (item, same) => Between(item, same, path + RowPath.Items))),
+            _ when JsonNode.DeepEquals(before, after) || IsSameTime(before, after) => null,
+            _ => $"{RowPath.Shown(path)} is {TextOf(before)}, and comes back as {TextOf(after)}",
+        };
+
+    private static string? FirstOf(IEnumerable<string?> differences) => differences.OfType<string>().FirstOrDefault();
+
+    private static bool IsSameTime(JsonNode? one, JsonNode? other) =>
+        GivenValue.TimeWithOffsetIn(one) is { } time && time == GivenValue.TimeWithOffsetIn(other);
+
+    private static string TextOf(JsonNode? value) => value?.ToJsonString() ?? "null";
+}

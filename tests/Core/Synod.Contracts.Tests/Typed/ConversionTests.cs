@@ -1,0 +1,86 @@
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Synod.Contracts.Tests.Typed.Histories;
+using Synod.Contracts.Typed;
+using static Synod.Contracts.Tests.Typed.Ledgers;
+
+namespace Synod.Contracts.Tests.Typed;
+
+public sealed partial class ConversionTests
+{
+    private static readonly Func<JsonNode, JsonNode> Truncating =
+        RowUpgrade.Convert("Cents", static old => (int)old! / 100, static now => (int)now! * 100);
+
+    private readonly TypedStateMachine _first = Version<Ledger<Entry<int>>>();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_conversion_that_loses_data_must_say_so(int members)
+    {
+        var replica = new Replica(members);
+        replica.Deploy(_first, [.. Enumerable.Range(0, members)]);
+        replica.Store(_first, new Entry<int>(199));
+
+        var refusal = replica.Start(0, Version<Ledger<Entry<int>>>(Truncating));
+        var second = replica.Deploy(Version<Ledger<Entry<int>>>(RowUpgrade.Lossy(Truncating)), 0);
+
+        Assert.Matches("Cents is 199, and comes back as 100", refusal);
+        Assert.Equal(new Entry<int>(1), replica.Load(second));
+    }
+
+    [Fact]
+    public void A_row_that_arrives_after_the_admission_loses_nothing_either()
+    {
+        var replica = new Replica(members: 2);
+        replica.Deploy(_first, 0, 1);
+        var second = replica.Deploy(Version<Ledger<Entry<int>>>(Truncating), 0);
+        replica.Store(_first, new Entry<int>(199));
+
+        Assert.Throws<StateFormatException>(() => replica.Load(second));
+        Assert.NotNull(replica.Start(1, second));
+    }
+
+    [Fact]
+    public void A_conversion_can_name_the_items_of_a_collection()
+    {
+        var replica = new Replica(members: 2);
+        var first = replica.Deploy(Version<Ledger<Tagged>>(), 0, 1);
+        replica.Store(first, new Tagged(1) { Tags = ["a", "b"] });
+        var marking = RowUpgrade.Convert("Tags[]", static old => $"#{old}", static now => $"{now}"[1..]);
+
+        var second = replica.Deploy(Version<Ledger<Tagged>>(marking), 0);
+
+        Assert.Equal(["#a", "#b"], ((Tagged)replica.Load(second)!).Tags);
+        Assert.Equal("""{"Tags":{"k":"#a"}}""", marking(JsonNode.Parse("""{"Tags":{"k":"a"}}""")!).ToJsonString());
+    }
+
+    [Fact]
+    public void A_repeated_command_is_recognized_by_the_properties_of_both_versions()
+    {
+        var first = new TestState<Till<Entry<int>>>();
+        first.Execute(new Pay<Entry<int>>("ann", new(250)), "id");
+        var second = first.StartBeside<Till<Money>>();
+        var third = first.StartBeside<Till<Entry<long>>>();
+
+        Assert.Equal(1, second.Execute(new Pay<Money>("ann", new(2.5m, "EUR")), "id"));
+        Assert.Throws<RequestIdReusedException>(() => second.Execute(new Pay<Money>("bob", new(2.5m, "EUR")), "id"));
+        var doubt = Assert.Throws<RequestIdReusedException>(
+            () => third.Execute(new Pay<Entry<long>>("ann", new(2)), "id"));
+        Assert.Matches("may have carried out this one", doubt.Message);
+    }
+
+    private sealed class Till<T>() : ContractState(PayJson.Default)
+    {
+        public Cell<int> Count => Cell("count", 0);
+    }
+
+    private sealed record Pay<T>(string Customer, T Sum) : ICommand<Till<T>, int>
+    {
+        public int Apply(Till<T> state) => ++state.Count.Value;
+    }
+
+    [JsonSerializable(typeof(Pay<Entry<int>>)), JsonSerializable(typeof(Pay<Entry<long>>))]
+    [JsonSerializable(typeof(Pay<Money>))]
+    private sealed partial class PayJson : JsonSerializerContext;
+}
