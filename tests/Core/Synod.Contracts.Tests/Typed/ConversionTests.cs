@@ -41,6 +41,24 @@ public sealed partial class ConversionTests
         Assert.NotNull(replica.Start(1, second));
     }
 
+    [Theory]
+    [InlineData(199, 0u)]
+    [InlineData(200, 1u)]
+    public void The_rows_are_tried_again_when_the_last_old_member_leaves(int cents, uint agreed)
+    {
+        var replica = new Replica(members: 2);
+        replica.Deploy(_first, 0, 1);
+        var second = replica.Deploy(Version<Ledger<Entry<int>>>(Truncating), 0);
+        replica.Store(_first, new Entry<int>(cents));
+        var self = replica.Rows.Of(RowKey.Instances).Keys.First();
+        var alone = new Registration(new(self, [self], [self], member => member != self), long.MaxValue);
+
+        replica.Execute(second, alone.Step);
+
+        Assert.Null(alone.Refusal);
+        Assert.Equal(agreed, second.Schema.Formats[0].AgreedVersionIn(replica.Rows));
+    }
+
     [Fact]
     public void A_conversion_can_name_the_items_of_a_collection()
     {

@@ -22,6 +22,11 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
         }
     }
 
+    /// <summary>The last old member can have written a row after the last admission, and then have left.</summary>
+    private static bool EndsConversion(UnitOfWork work, Rows after) => work.Schema.Formats.Any(format => format.Upgrades
+        .Take((int)format.WrittenVersionIn(after)).Skip((int)format.WrittenVersionIn(work.Rows))
+        .Any(static upgrade => RowUpgrade.ShapeOf(upgrade).IsFunction));
+
     private void Run(UnitOfWork work)
     {
         work.Scan(new(RowKey.Instances));
@@ -68,9 +73,12 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
         }
         // The version that this member has run before reads nothing any more.
         var rows = admission.Result().With(new RowKey(RowKey.Instances, members.Self), null);
-        if (!admission.IsRunning && _trial.Run(work, rows, admission.IsNew) is { } problem)
+        var needsTrial = !admission.IsRunning || EndsConversion(work, rows);
+        var problem = needsTrial ? _trial.Run(work, rows, admission.IsNew) : null;
+        if (problem is not null)
         {
-            return problem;
+            // A running version stays in service. It keeps the old format, so that a rollback is still possible.
+            return admission.IsRunning ? null : problem;
         }
         work.Reads.AddRange(work.Schema.Tables.Select(static table => new RowKey(RowKey.Formats, table.Name)));
         foreach (var (key, row) in admission.Records)
