@@ -48,6 +48,14 @@ internal sealed class TypedSuite : Suite
     public override IEnumerable<Probe> Probes() =>
     [
         Of("Cell.Value", static shop => shop.Commands.Value > 0),
+        Of("Cell.Reset", static shop =>
+        {
+            var commands = shop.Commands.Value;
+            shop.Commands.Reset();
+            var isReset = shop.Commands.Value == 0;
+            shop.Commands.Value = commands; // Other probes take unique codes from it.
+            return isReset;
+        }),
         Of("Table.TryAdd", Add),
         Of("Table.Remove", shop => shop.Orders.Remove($"{_orders--:D6}")),
         Of("Table.Item", static shop =>
