@@ -6,7 +6,7 @@
 //     curl -X POST 'http://127.0.0.1:5101/shows/hamlet/A1/buy?customer=ann&payment=p1'
 //     curl http://127.0.0.1:5101/customers/ann
 //
-// Add "--Version 2" for the second version, also on a part of the instances; see docs/start/a-first-application.md.
+// Then restart with "--Version 2", also only a part of the instances; see docs/start/a-first-application.md.
 // The console is at http://127.0.0.1:5101/synod/#tables. This program also works trimmed, and with Native AOT.
 // Add "--Synod:ClientUrl http://127.0.0.1:2379 --Synod:AllowDataAccess true" for "synod rows" and "synod backup".
 var builder = WebApplication.CreateSlimBuilder(args);

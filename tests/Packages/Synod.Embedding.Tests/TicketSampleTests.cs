@@ -34,8 +34,16 @@ public sealed class TicketSampleTests
     {
         var (network, files, directory) = (new MemoryNetwork(), new MemoryMedium(), Directory.CreateTempSubdirectory());
         await using var first = First.Routes.Build(Builder("n1"));
+        // A cluster that has begun with the second version would refuse the first one.
+        await using (var replaced = First.Routes.Build(Builder("n2")))
+        {
+            await Task.WhenAll(first.StartAsync(), replaced.StartAsync());
+            var office = first.Services.GetRequiredService<Replicated<First.BoxOffice>>();
+            Assert.Equal(0, await office.ReadAsync(static state => state.Seats.Count));
+            await replaced.StopAsync();
+        }
         await using var second = Second.Routes.Build(Builder("n2"));
-        await Task.WhenAll(first.StartAsync(), second.StartAsync());
+        await second.StartAsync();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var (old, next) = (first.Urls.Single(), second.Urls.Single());
 
