@@ -23,7 +23,7 @@ internal sealed class Timetable
         {
             throw new FormatException(
                 $"This machine does not know the time zone \"{timeZone}\". Use a name such as Europe/Berlin, and "
-                + "install tzdata in a container.");
+                + "install tzdata in a container. Windows with InvariantGlobalization knows only its own names.");
         }
         Zone = zone;
         try

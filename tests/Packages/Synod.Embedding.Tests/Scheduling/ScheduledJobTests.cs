@@ -10,6 +10,7 @@ namespace Synod.Embedding.Tests.Scheduling;
 public sealed class ScheduledJobTests
 {
     [Fact]
+    [Trait("System", "Linux")] // The tests have InvariantGlobalization, with which Windows lacks the IANA names.
     public async Task The_example_of_the_manual_runs()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
