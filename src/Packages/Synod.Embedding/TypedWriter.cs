@@ -128,12 +128,30 @@ internal sealed class TypedWriter(
         calls = calls[..attempts.Count];
         if (TryMarkSent(calls) && await CommitAsync(builder.Transaction, calls).ConfigureAwait(false))
         {
-            foreach (var (call, (answer, error)) in calls.Zip(attempts))
+            foreach (var (call, attempt) in calls.Zip(attempts))
             {
-                _ = error is null
-                    ? call.Result.TrySetResult(answer)
-                    : call.Result.TrySetException(error is StateFullException full ? state.Refusal(full) : error);
+                Conclude(call, attempt);
             }
+        }
+    }
+
+    private void Conclude(Call call, Attempt committed)
+    {
+        if (committed.Next is { } next)
+        {
+            lock (_gate)
+            {
+                call.Command = next;
+                call.IsSent = false;
+            }
+        }
+        else if (committed.Error is { } error)
+        {
+            call.Result.TrySetException(error is StateFullException full ? state.Refusal(full) : error);
+        }
+        else
+        {
+            call.Result.TrySetResult(committed.Answer);
         }
     }
 
@@ -204,7 +222,7 @@ internal sealed class TypedWriter(
 
     private sealed class Call(IWork command)
     {
-        public IWork Command => command;
+        public IWork Command { get; set; } = command;
 
         public long Began { get; } = Stopwatch.GetTimestamp();
 

@@ -115,6 +115,16 @@ public sealed class TestState<T>
 
     private object? Commit(IWork work)
     {
+        var attempt = CommitOnce(work);
+        while (attempt.Next is { } next)
+        {
+            attempt = CommitOnce(next);
+        }
+        return attempt.Answer;
+    }
+
+    private Attempt CommitOnce(IWork work)
+    {
         var builder = new TransactionBuilder(_machine, _replica.Rows, writer: 1, conflicts: 0);
         builder.TryAdd(work, out var attempt);
         var outcome = ((IStateMachine)_replica).Apply(Slot.Zero, builder.Transaction.ToBytes(), wantOutcome: true)!;
@@ -123,6 +133,6 @@ public sealed class TestState<T>
         {
             ExceptionDispatchInfo.Throw(error);
         }
-        return attempt.Answer;
+        return attempt;
     }
 }

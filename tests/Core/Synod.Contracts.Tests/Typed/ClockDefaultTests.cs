@@ -1,10 +1,16 @@
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Synod.Contracts.Tests.Typed.Histories;
 using Synod.Contracts.Typed;
 
 namespace Synod.Contracts.Tests.Typed;
 
 public sealed partial class ClockDefaultTests
 {
+    private const int LargeCount = 12;
+
+    private static int s_season;
+
     [Fact]
     public void A_command_may_change_as_many_old_rows_as_fit_into_a_transaction()
     {
@@ -18,10 +24,91 @@ public sealed partial class ClockDefaultTests
         Assert.Equal([1999, 1999, 1999], next.State.All.Values.Select(static note => note.Year));
     }
 
+    [Fact]
+    public void An_assigned_default_is_stored_however_much_the_command_reads()
+    {
+        var next = LargeNotes().StartBeside<Notes<SeasonalNote>>();
+        s_season = 1;
+
+        Step.Run(next, static state =>
+        {
+            state.All.Values.ToList()[^1].Season = 1;
+            state.Runs.Value++;
+        });
+        s_season = 2;
+
+        Assert.Equal(1, next.State.All.Values.Last().Season);
+        Assert.Equal(1, next.State.Runs.Value);
+    }
+
+    [Fact]
+    public void A_command_may_read_any_amount_of_rows_with_a_default_from_the_clock()
+    {
+        var next = LargeNotes().StartBeside<Notes<DatedNote>>();
+
+        Step.Run(next, static state => state.Runs.Value += state.All.Values.Count(static note => note.Year > 0));
+
+        Assert.Equal(LargeCount, next.State.Runs.Value);
+    }
+
+    [Fact]
+    public void A_command_does_not_wait_for_defaults_that_a_downgrade_drops()
+    {
+        var next = LargeNotes().StartBeside<DroppingNotes>();
+        var count = 0;
+
+        Step.Run(next, state => count += state.All.Values.Count(static note => note.Year > 0));
+
+        Assert.Equal(LargeCount, count);
+    }
+
+    [Fact]
+    public void Storing_defaults_keeps_the_order_of_commands_and_the_writes_of_other_members()
+    {
+        var replica = new Replica(members: 2);
+        var old = new Notes<Note>();
+        var next = new Notes<DatedNote>();
+        var key = new RowKey("notes", "a");
+        var format = next.Schema.Formats.Single(each => each.Table == key.Table);
+        var read = new Upkeep.Step("read", work => work.TryGet<object>(key, format, out _));
+        Write(new('x', 500_000));
+        var builder = new TransactionBuilder(next, replica.Rows, writer: 1, conflicts: 0);
+
+        Assert.True(builder.TryAdd(read, out var first));
+        Assert.False(builder.TryAdd(read, out _));
+        var (completion, _) = replica.Prepare(next, first.Next!);
+        Write("new");
+
+        Assert.False(replica.TryCommit(completion));
+        Assert.Same(read, replica.Execute(next, first.Next!).Next);
+        Assert.Equal("new", ((Notes<Note>)old.ViewOf(replica.Rows)).All["a"].Text);
+
+        void Write(string text) =>
+            replica.Execute(old, new Upkeep.Step("write", work => ((Notes<Note>)old.With(work)).All["a"] = new(text)));
+    }
+
+    private static TestState<Notes<Note>> LargeNotes()
+    {
+        var old = new TestState<Notes<Note>>();
+        foreach (var number in Enumerable.Range(0, LargeCount))
+        {
+            Step.Run(old, state => state.All[$"{number}"] = new(new('x', 100_000)));
+        }
+        return old;
+    }
+
+    private sealed class DroppingNotes() : TypedStateMachine(NoteJson.Default)
+    {
+        public Table<DatedNote> All => Table<DatedNote>("notes", RowUpgrade.TwoWay(
+            static row => row, static row => new JsonObject { ["Text"] = (string?)row["Text"] }));
+    }
+
     private sealed class Notes<T>() : TypedStateMachine(NoteJson.Default)
         where T : notnull
     {
         public Table<T> All => Table<T>("notes");
+
+        public Cell<int> Runs => Cell("runs", 0);
     }
 
     private sealed record Note(string Text);
@@ -31,6 +118,12 @@ public sealed partial class ClockDefaultTests
         public int Year { get; set; } = DateTime.UtcNow.Year;
     }
 
+    private sealed record SeasonalNote(string Text)
+    {
+        public int Season { get; set; } = s_season;
+    }
+
+    [JsonSerializable(typeof(SeasonalNote))]
     [JsonSerializable(typeof(Step)), JsonSerializable(typeof(Note)), JsonSerializable(typeof(DatedNote))]
     private sealed partial class NoteJson : JsonSerializerContext;
 }

@@ -47,17 +47,25 @@ public sealed partial class AddedPropertyTests
     }
 
     [Fact]
-    public void A_command_that_cannot_store_all_defaults_from_the_clock_is_refused()
+    [Trait("Category", "Slow")]
+    public async Task A_command_in_a_cluster_is_done_once_after_the_defaults_of_its_rows_are_stored()
     {
-        List<string> keys = [.. Enumerable.Range(0, 9).Select(static i => $"{i}".PadRight(100_000, 'k'))];
-        keys.ForEach(key => _rows.Run<Ledger<Booking>>(s => s.Bills[key] = new(1, 0)));
+        Action<SynodNodeOptions> version = static options => options.AddStateMachine<Ledger<Booking>>("bills");
+        await using var cluster = await SynodTestCluster.StartAsync(1, options => version(options));
+        foreach (var key in Enumerable.Range(0, 12).Select(static i => $"{i}".PadRight(100_000, 'k')))
+        {
+            await cluster.Nodes[0].StateMachine<Ledger<Booking>>("bills").RunAsync(s => s.Bills[key] = new(1, 0));
+        }
+        version = static options => options.AddStateMachine<Ledger<Dated>>("bills");
+        await cluster.RestartAsync(0);
+        var next = cluster.Nodes[0].StateMachine<Ledger<Dated>>("bills");
 
-        Assert.Throws<StateFormatException>(() => _rows.Run<Ledger<Dated>>(ReadAll));
+        var sum = await next.RunAsync(static s => s.Bills["sum"] = new(s.Bills.Values.Sum(static b => b.Price), 0));
 
-        keys.ForEach(key => _rows.Run<Ledger<Dated>>(s => s.Bills[key].Price));
-        _rows.Run<Ledger<Dated>>(ReadAll);
-
-        static object ReadAll(Ledger<Dated> state) => state.Bills.Values.Sum(static each => each.Price);
+        Assert.Equal(12, Assert.IsType<Dated>(sum).Price);
+        Assert.All(
+            cluster.Nodes[0].States["bills"].Requests.Replica!.Rows.Of("bills").Between(null, null),
+            static entry => Assert.NotNull(RowText.Parse(entry.Row.Json)!["Year"]));
     }
 
     [Fact]

@@ -3,7 +3,11 @@ using System.Globalization;
 namespace Synod.Contracts.Typed;
 
 /// <summary>What a command has returned or thrown. It holds only if its transaction is committed.</summary>
-internal readonly record struct Attempt(object? Answer, Exception? Error);
+internal readonly record struct Attempt(object? Answer, Exception? Error)
+{
+    /// <summary>If set, the command is not done. This work takes its place in the next transaction.</summary>
+    public IWork? Next { get; init; }
+}
 
 /// <summary>What the members of the cluster allow a writer.</summary>
 /// <param name="BytesMax">The lowest limit for <see cref="Rows.Bytes"/>.</param>
@@ -36,12 +40,18 @@ internal sealed class TransactionBuilder(
     private Rows _rows = committed;
     private int _readsBytes;
     private long _writesBytes;
+    private bool _hasUnfinishedCommand;
 
     public Transaction Transaction { get; } = new(writer, conflicts);
 
     /// <summary>Runs a command. False if it fits only into another transaction.</summary>
     public bool TryAdd(IWork command, out Attempt attempt)
     {
+        if (_hasUnfinishedCommand)
+        {
+            attempt = default;
+            return false; // Otherwise a later command would overtake it.
+        }
         if (Transaction.Revision is null && _readsBytes > ReadsBytesMax / 2)
         {
             attempt = default;
@@ -53,8 +63,14 @@ internal sealed class TransactionBuilder(
         try
         {
             (var answer, changes) = UnitOfWork.Run(ref work, each => command.Run(machine, each));
-            attempt = new Attempt(answer, null);
+            attempt = new Attempt(answer, null) { Next = (command as RowCompletion)?.Next };
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
+        }
+        catch (IncompleteRowsException e)
+        {
+            attempt = new Attempt { Next = new RowCompletion(command, e.Rows) };
+            _hasUnfinishedCommand = true;
+            return true;
         }
 #pragma warning disable CA1031 // The caller gets the exception of its own command.
         catch (Exception e)
@@ -70,6 +86,7 @@ internal sealed class TransactionBuilder(
         (_writesBytes, _rows) = (_writesBytes + bytes, after);
         DependOn(work); // Also after an exception, because stale rows may have caused it.
         Transaction.Writes.AddRange(changes);
+        _hasUnfinishedCommand = attempt.Next is not null;
         return true;
     }
 

@@ -11,9 +11,6 @@ namespace Synod.Contracts.Typed;
 internal sealed class InferredRows(Rows before, StateJson json, StateSchema schema, InferredCodec codec, bool notesAll)
     : HeldRows(before, json)
 {
-    /// <summary>Leaves room in a transaction for names of enums and for older formats.</summary>
-    private const int CompletedBytesMax = TransactionBuilder.WritesBytesMax * 3 / 4;
-
     private readonly Rows _before = before;
     private List<(RowKey Key, RowFormat Format)>? _incomplete;
     private ReadObjects? _read = notesAll ? new(json) : null;
@@ -26,8 +23,7 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
     public override object? Load(RowKey key, RowFormat format, Row row)
     {
         var value = Note(key, format, codec.Read(key, row, format));
-        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key))
-            && Lacks(row, format, static model => model.HasVaryingDefault))
+        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key)) && LacksVaryingDefault(row, format))
         {
             (_incomplete ??= []).Add((key, format));
         }
@@ -63,6 +59,7 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
     /// <summary>The changed rows; null for a removed one.</summary>
     /// <param name="runOn">Runs the command on other rows, for a <see cref="CopyTrial"/>.</param>
     /// <exception cref="StateFormatException">A value does not survive JSON, or may be a copy.</exception>
+    /// <exception cref="IncompleteRowsException">The command must run again after other transactions.</exception>
     public List<(RowKey Key, Row? Row)> Changes(Func<Rows, InferredRows> runOn)
     {
         StoreVaryingDefaults();
@@ -84,14 +81,14 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         return changes;
     }
 
-    private bool Lacks(Row row, RowFormat format, Predicate<PropertyModel> isWanted) =>
+    private bool LacksVaryingDefault(Row row, RowFormat format) =>
         JsonPlace.AllOf(format.Upgrade(Json.Stored.Parse(row.Json)!, row.Upgrades), Json.ContractOf(format.Type))
             .Exists(place => place.Node is JsonObject && PropertyModel.AllOf(place.Contract)
-                .Any(model => place.StoredNameOf(model.Property) is null && isWanted(model)));
+                .Any(model => place.StoredNameOf(model.Property) is null && model.HasVaryingDefault));
 
     /// <summary>
-    /// An object does not show whether the command has assigned today's default. So its row counts as changed, as long
-    /// as the transaction has room. Beyond that, only a default that comes from a clock is worth a refusal.
+    /// An object does not show whether the command has assigned today's default. So its row counts as changed. If the
+    /// transaction has no room for those rows, a <see cref="RowCompletion"/> stores them first.
     /// </summary>
     private void StoreVaryingDefaults()
     {
@@ -102,23 +99,32 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         var changed = Changed();
         SortedSet<RowKey> stored = [.. changed.Select(static row => row.Key)];
         var bytes = changed.Sum(row => BytesOf(row.Key, row.Json)) + OwnRows.Sum(static own => own.Row?.Bytes ?? 0);
-        foreach (var (key, format) in _incomplete.Where(each => !stored.Contains(each.Key)))
+        List<IncompleteRow> rows =
+        [
+            .. from each in _incomplete
+               where !stored.Contains(each.Key)
+               let size = BytesOf(each.Key, JsonBefore(each.Key)!)
+               select new IncompleteRow(each.Key, each.Format, _before.Find(each.Key)!.Json, size),
+        ];
+        if (bytes + rows.Sum(static row => row.Bytes) <= RowCompletion.BytesMax)
         {
-            bytes += BytesOf(key, JsonBefore(key)!);
-            if (bytes <= CompletedBytesMax)
-            {
-                base.Set(key, ValueOf(key)!, format, null);
-            }
-            else if (Lacks(_before.Find(key)!, format, static model => model.HasDefaultFromClock))
-            {
-                throw new StateFormatException(
-                    $"The command reads too many rows of {format.Name} that take a default from a clock, so it cannot "
-                    + "store them all. Give the property a fixed default, or first read the rows in smaller commands.");
-            }
+            rows.ForEach(row => base.Set(row.Key, ValueOf(row.Key)!, row.Format, null));
+        }
+        else if (rows.Exists(CanBeCompleted))
+        {
+            throw new IncompleteRowsException(rows);
         }
 
         // The stored row counts too, because its unknown properties are written again.
         long BytesOf(RowKey key, byte[] own) => key.Bytes + own.Length + (_before.Find(key)?.Bytes ?? 0);
+    }
+
+    /// <summary>A downgrade can drop the property. The command would then wait for its rows without end.</summary>
+    private bool CanBeCompleted(IncompleteRow row)
+    {
+        var version = row.Format.WrittenVersionIn(_before);
+        var written = row.Format.Downgrade(Json.Stored.Parse(JsonBefore(row.Key)!)!, version);
+        return !LacksVaryingDefault(new(RowText.BytesOf(written), version), row.Format);
     }
 
     private void NoteIfShadowing(RowKey key, RowFormat format, List<UnknownMembers>? unknown)

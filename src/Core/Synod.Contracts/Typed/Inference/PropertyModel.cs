@@ -64,12 +64,6 @@ internal sealed class PropertyModel
     /// <summary>Whether a row that lacks the property can read another value tomorrow.</summary>
     public bool HasVaryingDefault => (_hasVaryingDefault ??= new(FindVaryingDefault())).Value;
 
-    /// <summary>A native application cannot read its code, so it takes each such date for one.</summary>
-    public bool HasDefaultFromClock => HasVaryingDefault && (RuntimeFeature.IsDynamicCodeSupported
-        ? VaryingProperty.IsInitializedByClock(Field!, Owner)
-        : (Nullable.GetUnderlyingType(Property.PropertyType) ?? Property.PropertyType).Name
-            is nameof(DateOnly) or nameof(DateTime) or nameof(DateTimeOffset));
-
     /// <summary>Generated code sets such a property to null or 0 if it is absent, whatever its initializer.</summary>
     public bool IsInit => Property.AssociatedParameter is { IsMemberInitializer: true };
 

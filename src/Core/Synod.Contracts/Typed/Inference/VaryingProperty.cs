@@ -41,11 +41,6 @@ internal static class VaryingProperty
         owner.ConstructorAttributeProvider is ConstructorInfo constructor
         && ReachedFrom(constructor, owner.Type, [field]) is var used && used.Contains(field) && used.Exists(IsInput);
 
-    /// <summary>A static variable does not count here, because most of them never change.</summary>
-    public static bool IsInitializedByClock(FieldInfo field, JsonTypeInfo owner) =>
-        owner.ConstructorAttributeProvider is ConstructorInfo constructor
-        && ReachedFrom(constructor, owner.Type, [field]).Exists(static used => IsOfRuntime(used) && IsInput(used));
-
     private static bool HasNumber(JsonNode? json) => json switch
     {
         JsonArray items => items.Any(HasNumber),
