@@ -134,7 +134,8 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
 
     protected static StateFormatException Miscalculated(Type type, string place) => new(
         $"{type.Name} calculates another value for {place}. Give the property a setter to keep the value, or remove it "
-        + "from the line.");
+        + "from the line. If the exporting version has calculated it too, list its path on the first line of the "
+        + "table, as in \"calculated\":[\"$.Lines[].Total\"].");
 
     private string PresentPathOf(string path) => Upgrades.Aggregate(path, static (each, next) => next.PathAfter(each));
 }

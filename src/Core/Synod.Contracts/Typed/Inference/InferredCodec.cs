@@ -52,6 +52,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
         var shape = TableShape.KeyOf(format, json);
         if (rows.Find(shape) is null)
         {
+            TableHistory.Of(rows, format, json).OutdatedResults.Refuse(rows);
             Store(shape, TableShape.Of(format, json));
         }
         var version = format.WrittenVersionIn(rows);
@@ -76,8 +77,12 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
             shape with { Values = TypeShapes.OutlineOf(shape.Values) });
     }
 
-    public RowWriters WritersOf(Row row, RowFormat format) =>
-        new(TableHistory.Of(rows, format, json), row, rows, format);
+    public RowWriters WritersOf(Row row, RowFormat format)
+    {
+        var history = TableHistory.Of(rows, format, json);
+        history.OutdatedResults.Refuse(rows);
+        return new(history, row, rows, format);
+    }
 
     /// <summary>A calculation can have the name of a removed property. Its result must not replace that data.</summary>
     private static JsonNode Downgrade(RowFormat format, JsonNode value, uint version)

@@ -5,6 +5,10 @@ internal static class InferredVersions
 {
     public static void Record(UnitOfWork work, UpkeepMembers members, List<(string Member, InstanceShape Shape)> all)
     {
+        foreach (var format in work.Schema.Formats)
+        {
+            TableHistory.Of(work.Rows, format, work.Json).OutdatedResults.Refuse(work.Rows);
+        }
         DescribeEarlierRows(work);
         // A member without a row can have any version.
         if (!members.All.Except(all.Select(static each => each.Member)).Any())

@@ -27,6 +27,7 @@ internal sealed class TableHistory
                 .Select(each => new Entry(each.Shape, each.Shape.WithNamesOf(_upgrades), each.Stamp)),
         ];
         Own = own;
+        OutdatedResults = new(new(_name, _upgrades, own), _entries.Select(static each => each.Renamed), format, rows);
         DescribedSince = _entries.Where(static each => each.Stored.HasRoles).Min(static each => (ulong?)each.Stamp);
         List<(ValueShape Stored, ValueShape Own)> pairs =
         [
@@ -41,6 +42,8 @@ internal sealed class TableHistory
     }
 
     public ValueShape[] Own { get; }
+
+    public OutdatedResults OutdatedResults { get; }
 
     /// <summary>Each shape with its own names, and with those that this version has after its renames.</summary>
     public IEnumerable<TableShape> Shapes => _entries.SelectMany(static each => new[] { each.Stored, each.Renamed });
