@@ -26,9 +26,16 @@ internal static partial class MovedStates
     {
         var bills = node.StateMachine<Bills>("bills");
         var fourth = await bills.ReadAsync(static state => state.All["bill 4"]);
-        Assert.Equal(
-            new Receipt(11, StoredBillStage.Paid),
-            await bills.ExecuteAsync(new AddStoredBill("bill 4", fourth), requestId: "request 4"));
+        var repeated = bills.ExecuteAsync(new AddStoredBill("bill 4", fourth), requestId: "request 4");
+        if (format > 5)
+        {
+            Assert.Equal(new Receipt(11, StoredBillStage.Paid), await repeated);
+        }
+        else
+        {
+            var refusal = await Assert.ThrowsAsync<StateFormatException>(() => repeated);
+            Assert.Matches("was carried out.*names of the enums", refusal.Message);
+        }
         Assert.Equal(834.25m, (await bills.ExecuteAsync(new AddStoredBill("copy", fourth))).Sum);
         Assert.Equal(834.25m, await bills.ReadAsync(static state => state.All.Values.Sum(static bill => bill.Amount)));
         if (format > 5)

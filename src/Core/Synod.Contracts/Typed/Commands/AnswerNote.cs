@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Synod.Contracts.Messages;
 
 namespace Synod.Contracts.Typed;
@@ -24,8 +25,8 @@ internal sealed record AnswerNote(
     /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
 
-    /// <summary>With the contract: checksums of the enums that no catalog guards, and of their names.</summary>
-    public List<(uint Value, uint Names)> Enums { get; } = [];
+    /// <summary>The checksums of <see cref="AnswerEnums"/>. A note of 0.4.0 lacks them.</summary>
+    public List<(uint Value, uint Name)> Enums { get; } = [];
 
     public bool AreDescribed => CalculatedPaths is not null;
 
@@ -33,7 +34,7 @@ internal sealed record AnswerNote(
 
     public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
         s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
-        json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes),
+        json.Shapes.OutlineChecksumOf(command), [.. ValuesIn(bytes), .. ObjectsIn(bytes, command, json)],
         [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], [])
     {
         CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsData select ChecksumOf(value.Path)],
@@ -64,8 +65,8 @@ internal sealed record AnswerNote(
         while (reader is { IsAtEnd: false, IsBad: false })
         {
             var value = reader.U32();
-            var names = reader.U32();
-            note.Enums.Add((value, names));
+            var name = reader.U32();
+            note.Enums.Add((value, name));
         }
         return note;
     }
@@ -94,10 +95,10 @@ internal sealed record AnswerNote(
             into.U32((uint)calculated.Length);
             Array.ForEach(calculated, into.U32);
         }
-        foreach (var (value, names) in Enums)
+        foreach (var (value, name) in Enums)
         {
             into.U32(value);
-            into.U32(names);
+            into.U32(name);
         }
         return into.Span.ToArray();
     }
@@ -134,6 +135,26 @@ internal sealed record AnswerNote(
     }
 
     private static uint ChecksumOf(string path) => Crc32C.Of(Encoding.UTF8.GetBytes(path));
+
+    /// <summary>
+    /// The keys of a dictionary and the presence of an object are values too. Otherwise a difference in them would look
+    /// like a converted property, which the contract allows.
+    /// </summary>
+    private static IEnumerable<(uint Path, uint Value)> ObjectsIn(byte[] bytes, Type command, StateJson json)
+    {
+        var places = (json.HasContract ? json.Shapes.Of(command) : []).Skip(1)
+            .Where(static each => each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false });
+        JsonNode? root = null;
+        foreach (var place in places.Take(ItemsMax))
+        {
+            root ??= RowText.Parse(bytes)!;
+            var objects = RowPath.Find(root, place.Path).OfType<JsonObject>().ToList();
+            var keys = (place.Kind == ValueShape.Map ? objects : [])
+                .SelectMany(static entries => entries.Select(static entry => entry.Key).Order(StringComparer.Ordinal));
+            var text = Encoding.UTF8.GetBytes(string.Join('\0', keys));
+            yield return (ChecksumOf(place.Path + place.Kind), Crc32C.Of(text, (uint)objects.Count));
+        }
+    }
 
     /// <summary>The length of a list is a value too. Otherwise a further item would look like a new property.</summary>
     private static List<(uint Path, uint Value)> ValuesIn(byte[] json)

@@ -85,7 +85,9 @@ internal sealed class StoredCommand<TState> : IWork
             RequireOtherVersion(note);
         }
         var (answer, enums) = AnswersIn(work).Read(end < 0 ? content : content[..end], note, What);
-        return kept.Upgrades == 0 || !isIdentical || enums is null || kept.Upgrades == ChecksumWith(enums)
+        // The checksum also covers the command. Released programs may change its enums, and still get their answers.
+        var isComparable = kept.Upgrades != 0 && (isIdentical || _json.HasContract);
+        return !isComparable || enums is null || kept.Upgrades == ChecksumWith(enums)
             ? answer
             : throw new StateFormatException(
                 $"{_answerType.Name} cannot be read from {What}: an enum in it or in {Name} has changed."

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
@@ -14,12 +13,6 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
     private readonly ContractCodec _codec = new(work.Rows, work.Json);
     private readonly AnswerFormats _formats = new(work.Schema, work.Json, type);
 
-    /// <summary>The catalogs guard the enums of rows.</summary>
-    private List<Type> UnguardedEnums => field ??=
-        [.. _own.Enums.Except(work.Schema.Formats.SelectMany(format => _json.PlainTypeOf(format.Type).Enums))];
-
-    private bool HasUnguardedEnums => UnguardedEnums.Count > 0;
-
     public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
     {
         var what = $"The answer {type.Name}";
@@ -32,23 +25,28 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         {
             throw new StateFormatException($"{what} cannot be stored, because {mismatch}.");
         }
+        var isDowngraded = false;
         var written = _formats.Convert(own, [], (format, part) =>
         {
             var row = _codec.Write(what, format, RowText.BytesOf(part));
+            isDowngraded |= row.Upgrades < format.Version;
             if (!note.Versions.Contains((format.Name, row.Upgrades)))
             {
                 note.Versions.Add((format.Name, row.Upgrades));
             }
             return RowText.Parse(row.Json);
         });
-        note.Enums.AddRange(NamesIn(own));
-        return (written, HasUnguardedEnums && FitsExactly(written) ? EnumsOf(written) : null);
+        var enums = new AnswerEnums(work, type, note);
+        enums.Record(own);
+        // The own type does not have the names of an older format.
+        return (written, isDowngraded && enums.UnguardedIn(own) is [] ? null : EnumsOf(written));
     }
 
     public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
     {
         // Without a note the format is unknown, and an upgrade could convert the answer a second time.
-        var node = RowText.Parse(note is null ? stored : Upgraded(stored, note, what));
+        var upgraded = note is null ? stored : Upgraded(stored, note, what);
+        var node = RowText.Parse(upgraded);
         foreach (var each in _own.Layout.ObjectsIn(node))
         {
             RefuseUndeclaredChange(each, note, what);
@@ -59,14 +57,18 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         }
         _own.Layout.Complete(node);
         var bytes = RowText.BytesOf(node);
-        if (NamesIn(bytes).Any(
-            now => note?.Enums.Exists(kept => kept.Value == now.Value && kept.Names != now.Names) == true))
+        if (_own.Layout.FirstMismatchIn(bytes) is { } mismatch)
         {
-            throw Refusal(what, "an enum in it has changed");
+            throw Refusal(what, mismatch.ToString());
         }
-        return _own.Layout.FirstMismatchIn(bytes) is { } mismatch
-            ? throw Refusal(what, mismatch.ToString())
-            : (_json.Read(bytes, type, what, IAnswers.Remedy), CanCompareEnums(stored, note) ? EnumsOf(stored) : null);
+        if (note is null && EnumsOf(stored) is not [])
+        {
+            throw new StateFormatException(
+                $"The command was carried out, but Synod 0.2.0 has not kept the names of the enums in {what}.");
+        }
+        // The releases up to 0.4.0 have kept only one checksum of all names. It must then prove them.
+        var areNamesProven = note is null || new AnswerEnums(work, type, note).Check(upgraded, what);
+        return (_json.Read(bytes, type, what, IAnswers.Remedy), areNamesProven ? null : EnumsOf(stored));
     }
 
     private byte[] Upgraded(byte[] stored, AnswerNote note, string what)
@@ -98,33 +100,6 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
 
         bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
     }
-
-    /// <summary>
-    /// An answer from before the contract has only one checksum. That can also cover enums of calculations, and of rows
-    /// of another version.
-    /// </summary>
-    private bool CanCompareEnums(byte[] stored, AnswerNote? note) =>
-        HasUnguardedEnums && (FitsExactly(stored) || (note is not null && ShowsAllEnums(stored, note)));
-
-    private bool ShowsAllEnums(byte[] stored, AnswerNote note)
-    {
-        var isOlder = false;
-        _formats.Convert(stored, note.Versions, (format, _) =>
-        {
-            isOlder |= note.Versions.Find(kept => kept.Format == format.Name).Version < format.Version;
-            return null;
-        });
-        return !isOlder && _own.Layout.ObjectsIn(RowText.Parse(stored)).All(each => each.UnknownNames.TrueForAll(
-            name => !each.Layout.Shape.IsOpen && note.Store($"{each.Layout.Shape.Path}.{name}")));
-    }
-
-    private IEnumerable<(uint Value, uint Names)> NamesIn(byte[] json) =>
-        from each in HasUnguardedEnums ? EnumsOf(json) : []
-        where UnguardedEnums.Contains(each.Type)
-        let value = FormattableString.Invariant($"{each.Path}={each.Number}")
-        select (Crc32C.Of(Encoding.UTF8.GetBytes(value)), StoredEnum.ChecksumOf([each]));
-
-    private bool FitsExactly(byte[] json) => _own.Layout.FirstMismatchIn(json, allowsUnknown: false) is null;
 
     private List<StoredEnum> EnumsOf(byte[] json) => _json.Stored.EnumsOf(json, type, 0);
 

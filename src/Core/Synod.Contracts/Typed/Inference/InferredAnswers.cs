@@ -24,6 +24,7 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
                 ? older
                 : throw RowFormat.NeedsNewVersion($"The answer {format.Type.Name}");
         });
+        new AnswerEnums(work, type, note).Record(own);
         return (written, _json.Stored.EnumsOf(own, type, 0));
     }
 
@@ -33,6 +34,10 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
         var json = note is null ? stored : Upgraded(stored, note.Versions, what);
         var writers = note is null ? null : new Writers(note);
         var (answer, enums, _) = _json.Inferred.Read(new(json, 0), type, [], what, IAnswers.Remedy, writers);
+        if (note is not null)
+        {
+            new AnswerEnums(work, type, note).Check(json, what);
+        }
         // The checksum has the paths of the enums, so it says nothing after a rename.
         return (answer, json == stored ? enums : null);
     }

@@ -1,0 +1,139 @@
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Synod.Contracts.Tests.Typed.Histories;
+using Synod.Contracts.Typed;
+
+namespace Synod.Contracts.Tests.Typed;
+
+public sealed partial class AnswerEnumTests
+{
+    private static readonly Func<JsonNode, JsonNode> Shift =
+        RowUpgrade.Convert("Verdict", static old => (int)old! + 1, static now => (int)now! - 1);
+
+    private readonly Replica _replica = new(members: 1);
+
+    private enum Verdict { Declined, Paid }
+
+    private enum Shifted { Pending, Declined, Paid }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_answer_from_before_the_move_is_right_or_refused(bool isOfRelease)
+    {
+        Run<Older, Calculating>(new(Verdict.Paid));
+        if (isOfRelease)
+        {
+            RemoveNames();
+        }
+
+        Assert.Equal(new(Verdict.Paid), Run<Moved, Receipt<Verdict>>());
+        AssertRefused<Moved, Receipt<Shifted>>();
+    }
+
+    [Fact]
+    public void A_declaration_does_not_replace_the_conversion()
+    {
+        Run<Moved, Receipt<Verdict>>(new(Verdict.Paid));
+
+        AssertRefused<Declaring, Receipt<Shifted>>();
+        Assert.Equal(new(Shifted.Paid), Run<Converting, Receipt<Shifted>>());
+    }
+
+    [Fact]
+    public void A_table_with_the_same_enum_does_not_guard_the_answer()
+    {
+        Run<Moved, Verdict>(Verdict.Paid);
+
+        AssertRefused<WithTable, Shifted>();
+    }
+
+    [Fact]
+    public void A_changed_command_does_not_hide_the_enum_without_the_contract()
+    {
+        var state = new TestState<Older>();
+        state.Execute(new Ask(), "id");
+
+        Assert.Throws<StateFormatException>(() => state.StartBeside<NextOlder>().Execute(new NextAsk(), "id"));
+    }
+
+    private void AssertRefused<TState, T>()
+        where TState : TypedStateMachine, new() =>
+        Assert.Matches("an enum in it", Assert.Throws<StateFormatException>(() => Run<TState, T>()).Message);
+
+    private T Run<TState, T>(T? answer = default)
+        where TState : TypedStateMachine, new()
+    {
+        var version = _replica.Deploy(new TState(), 0);
+        Pay<T>.Answer = answer;
+        var attempt = _replica.Execute(version, new StoredCommand<TState>(version.Json, new Pay<T>(), "id"));
+        return attempt.Error is { } error ? throw error : (T)attempt.Answer!;
+    }
+
+    /// <summary>Leaves the note that the release 0.4.0 writes.</summary>
+    private void RemoveNames()
+    {
+        var key = new RowKey(RowKey.Answers, "id");
+        var row = _replica.Rows.Find(key)!;
+        var start = Array.IndexOf(row.Json, (byte)0, sizeof(uint)) + 1;
+        var note = AnswerNote.Read(row.Json.AsMemory(start));
+        note.Enums.Clear();
+        var released = new Row([.. row.Json[..start], .. note.ToBytes()], row.Upgrades);
+        Assert.True(_replica.TryCommit(new(1, 0) { Writes = { (key, released) } }));
+    }
+
+    private sealed class Older() : TypedStateMachine(VerdictJson.Default);
+
+    private sealed class NextOlder() : TypedStateMachine(VerdictJson.Default);
+
+    private sealed class Moved() : ContractState(VerdictJson.Default)
+    {
+        public Cell<int> Count => Cell("count", 0);
+    }
+
+    private sealed class Declaring() : ContractState(VerdictJson.Default)
+    {
+        public AnswerUpgrades Receipts => UpgradeAnswers<Receipt<Shifted>>("receipts");
+    }
+
+    private sealed class Converting() : ContractState(VerdictJson.Default)
+    {
+        public AnswerUpgrades Receipts => UpgradeAnswers<Receipt<Shifted>>("receipts", Shift);
+    }
+
+    private sealed class WithTable() : ContractState(VerdictJson.Default)
+    {
+        public Table<Receipt<Shifted>> Receipts => Table<Receipt<Shifted>>("receipts", Shift);
+    }
+
+    private sealed record Pay<T> : ICommand<TypedStateMachine, T>
+    {
+        public static T? Answer { get; set; }
+
+        public T Apply(TypedStateMachine state) => Answer!;
+    }
+
+    private sealed record Ask : ICommand<Older, Verdict>
+    {
+        public Verdict Apply(Older state) => Verdict.Paid;
+    }
+
+    private sealed record NextAsk : ICommand<NextOlder, Shifted>
+    {
+        public Shifted Apply(NextOlder state) => Shifted.Paid;
+    }
+
+    private sealed record Receipt<T>(T Verdict) : OpenRecord;
+
+    private sealed record Calculating(Verdict Verdict)
+    {
+        public bool IsPaid => Verdict == Verdict.Paid;
+    }
+
+    [JsonSerializable(typeof(Calculating)), JsonSerializable(typeof(Pay<Calculating>))]
+    [JsonSerializable(typeof(Receipt<Verdict>)), JsonSerializable(typeof(Pay<Receipt<Verdict>>))]
+    [JsonSerializable(typeof(Receipt<Shifted>)), JsonSerializable(typeof(Pay<Receipt<Shifted>>))]
+    [JsonSerializable(typeof(Pay<Verdict>)), JsonSerializable(typeof(Pay<Shifted>))]
+    [JsonSerializable(typeof(Ask)), JsonSerializable(typeof(NextAsk))]
+    private sealed partial class VerdictJson : JsonSerializerContext;
+}
