@@ -40,6 +40,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private volatile string? _warning;
     private string? _warningKind;
 
+    /// <inheritdoc cref="Registration.Delay"/>
+    private string? _delay;
+
     /// <summary>Completes when the members are known, and the indexes are built or cannot be.</summary>
     public Task Started => _started.Task;
 
@@ -100,7 +103,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
                 if (node.Host is { } host && state.Requests.Replica is not null)
                 {
                     await PassAsync(host).ConfigureAwait(false);
-                    if (Problem is not null || _rows.Found is not null)
+                    if (Problem is not null || _delay is not null || _rows.Found is not null)
                     {
                         pause = PausePerFailure * Stopwatch.GetElapsedTime(began);
                     }
@@ -167,7 +170,8 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         problem = unreadable is { IsFatal: true }
             ? new($"it cannot read a stored row of {unreadable.Table}", unreadable.Reason)
             : problem;
-        Report(problem, problem is null ? (_warnings ??= new(_view)).FirstOf(replica, Rules, unreadable) : null);
+        _warnings ??= new(_view);
+        Report(problem, problem is null ? _warnings.FirstOf(replica, Rules, unreadable, _delay) : null);
         await ExpireAsync(Refusal is null ? replica.Schema.Indexes : []).ConfigureAwait(false);
     }
 
@@ -183,7 +187,8 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         var registration = new Registration(members, bytesMax);
         var failure = await FinishAsync(registration.Step, "its registration").ConfigureAwait(false);
         _refusal = registration.Refusal is { } reason ? $"the cluster refuses this version: {reason}" : null;
-        _registered = (_refusal ?? failure) is null ? inputs : default;
+        _delay = registration.Delay;
+        _registered = (_refusal ?? _delay ?? failure) is null ? inputs : default;
         if (_refusal is { } refusal)
         {
             return new("the cluster refuses its version", refusal);

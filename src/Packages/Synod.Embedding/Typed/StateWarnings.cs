@@ -15,7 +15,8 @@ internal sealed class StateWarnings(MemberView members)
     private (RowTree? Instances, string? Conflict) _compared;
 
     /// <returns>The text, and a kind that does not change with its numbers; null if all is well.</returns>
-    public (string Kind, string Text)? FirstOf(TypedStateMachine replica, WriterRules rules, UnreadableRow? unreadable)
+    public (string Kind, string Text)? FirstOf(
+        TypedStateMachine replica, WriterRules rules, UnreadableRow? unreadable, string? delay)
     {
         var rows = replica.Rows;
         if (rows.Bytes > rules.BytesMax / 100 * FullPercent)
@@ -23,6 +24,10 @@ internal sealed class StateWarnings(MemberView members)
             return ("memory", string.Create(
                 CultureInfo.InvariantCulture,
                 $"it takes {rows.Bytes} of {rules.BytesMax} bytes of memory, and refuses to grow above that"));
+        }
+        if (delay is not null)
+        {
+            return ("deployment", $"its deployment cannot end: {delay}");
         }
         if (unreadable is not null)
         {

@@ -56,6 +56,7 @@ public sealed partial class ConversionTests
         replica.Execute(second, alone.Step);
 
         Assert.Null(alone.Refusal);
+        Assert.Equal(agreed == 0, alone.Delay is not null);
         Assert.Equal(agreed, second.Schema.Formats[0].AgreedVersionIn(replica.Rows));
     }
 
@@ -88,6 +89,56 @@ public sealed partial class ConversionTests
         Assert.Matches("may have carried out this one", doubt.Message);
     }
 
+    [Fact]
+    public void Other_keys_or_an_absent_object_make_another_command()
+    {
+        var first = new TestState<Till<Dictionary<string, int>>>();
+        first.Execute(new Pay<Dictionary<string, int>>("ann", new() { ["tea"] = 1 }), "keys");
+        first.StartBeside<Till<Entry<int>>>().Execute(new Pay<Entry<int>>("ann", null!), "null");
+        var second = first.StartBeside<Till<Dictionary<string, long>>>();
+
+        Assert.Throws<RequestIdReusedException>(
+            () => second.Execute(new Pay<Dictionary<string, long>>("ann", new() { ["rum"] = 9 }), "keys"));
+        Assert.Throws<RequestIdReusedException>(
+            () => first.StartBeside<Till<Entry<long>>>().Execute(new Pay<Entry<long>>("ann", new(9)), "null"));
+    }
+
+    [Fact]
+    public void A_conversion_damages_no_imported_row()
+    {
+        var state = new TestState<TruncatingTill>();
+        state.Import(new(new("entries", "a"), """{"Cents":200}"""u8.ToArray(), 0));
+
+        var refusal = Assert.Throws<StateFormatException>(
+            () => state.Import(new(new("entries", "b"), """{"Cents":199}"""u8.ToArray(), 0)));
+
+        Assert.Matches("Cents is 199, and comes back as 100", refusal.Message);
+        Assert.Equal(2, state.State.Entries.Values.Single().Cents);
+    }
+
+    [Fact]
+    public void A_conversion_damages_no_kept_answer()
+    {
+        var first = new TestState<Till<int>>();
+        first.Execute(new Quote(199), "odd");
+        first.Execute(new Quote(200), "round");
+        var second = first.StartBeside<TruncatingTill>();
+        second.StopOthers();
+
+        Assert.Equal(2, second.Execute(new Quote(200), "round").Cents);
+        Assert.Throws<StateFormatException>(() => second.Execute(new Quote(199), "odd"));
+    }
+
+    private sealed class TruncatingTill() : ContractState(PayJson.Default)
+    {
+        public Table<Entry<int>> Entries => Table<Entry<int>>("entries", Truncating);
+    }
+
+    private sealed record Quote(int Cents) : ICommand<TypedStateMachine, Entry<int>>
+    {
+        public Entry<int> Apply(TypedStateMachine state) => new(Cents);
+    }
+
     private sealed class Till<T>() : ContractState(PayJson.Default)
     {
         public Cell<int> Count => Cell("count", 0);
@@ -99,6 +150,7 @@ public sealed partial class ConversionTests
     }
 
     [JsonSerializable(typeof(Pay<Entry<int>>)), JsonSerializable(typeof(Pay<Entry<long>>))]
-    [JsonSerializable(typeof(Pay<Money>))]
+    [JsonSerializable(typeof(Pay<Dictionary<string, int>>)), JsonSerializable(typeof(Pay<Dictionary<string, long>>))]
+    [JsonSerializable(typeof(Pay<Money>)), JsonSerializable(typeof(Quote))]
     private sealed partial class PayJson : JsonSerializerContext;
 }

@@ -43,7 +43,9 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         {
             return row.Json;
         }
-        var bytes = RowText.BytesOf(Upgraded(key, RowText.Parse(row.Json), row.Upgrades, format, keepsRemoved: true));
+        var tried = BeforeAdmission is { } before ? format.WrittenVersionIn(before) : rules.Written;
+        var bytes = RowText.BytesOf(
+            Upgraded(key, RowText.Parse(row.Json), row.Upgrades, format, keepsRemoved: true, tried));
         return rules.Own.Layout.FirstMismatchIn(bytes) is { } mismatch ? throw Unreadable(key, mismatch) : bytes;
     }
 
@@ -52,13 +54,14 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
     /// <param name="from">Its format.</param>
     /// <param name="format">The own format.</param>
     /// <param name="keepsRemoved">Whether it keeps the removed properties that a member still uses.</param>
-    public JsonNode? Upgraded(object what, JsonNode? value, uint from, RowFormat format, bool keepsRemoved = false)
+    /// <param name="tried">The upgrades that an admission has tried on it. None sees answers and imports.</param>
+    public JsonNode? Upgraded(
+        object what, JsonNode? value, uint from, RowFormat format, bool keepsRemoved = false, uint tried = 0)
     {
         var rules = RulesOf(format);
         try
         {
-            var newSince = BeforeAdmission is { } before ? format.WrittenVersionIn(before) : rules.Written;
-            return rules.Upgrade(value, from, keepsRemoved ? format.UpgradesIn(rows) : format.Upgrades, newSince);
+            return rules.Upgrade(value, from, keepsRemoved ? format.UpgradesIn(rows) : format.Upgrades, tried);
         }
 #pragma warning disable CA1031 // An upgrade can throw anything, and its exception does not name the row.
         catch (Exception e)

@@ -9,9 +9,11 @@ internal static class LostValue
     public static string? Between(JsonNode? before, JsonNode? after, string path = RowPath.Root) =>
         (before, after) switch
         {
-            (JsonObject one, JsonObject other) => FirstOf(one.Select(each => other.ContainsKey(each.Key)
-                ? Between(each.Value, other[each.Key], $"{path}.{each.Key}")
-                : $"{RowPath.Shown($"{path}.{each.Key}")} does not come back")),
+            // A null may be absent, because a cluster that imports an older format can lack its defaults.
+            (JsonObject one, JsonObject other) => FirstOf(one.Select(each =>
+                each.Value is null || other.ContainsKey(each.Key)
+                    ? Between(each.Value, other[each.Key], $"{path}.{each.Key}")
+                    : $"{RowPath.Shown($"{path}.{each.Key}")} does not come back")),
             (JsonArray one, JsonArray other) when one.Count == other.Count =>
                 FirstOf(one.Zip(other, (item, same) => Between(item, same, path + RowPath.Items))),
             _ when JsonNode.DeepEquals(before, after) || IsSameTime(before, after) => null,

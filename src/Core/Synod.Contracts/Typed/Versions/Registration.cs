@@ -12,6 +12,9 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
     /// <summary>Why the last run has refused this version of a <see cref="ContractState"/>, or null.</summary>
     public string? Refusal { get; private set; }
 
+    /// <summary>Why the last run has kept the old format although all members have this version, or null.</summary>
+    public string? Delay { get; private set; }
+
     public Upkeep.Step Step => new(nameof(Upkeep.Register), Run);
 
     private static void PutIfChanged(UnitOfWork work, RowKey key, Row? row)
@@ -75,6 +78,7 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
         var rows = admission.Result().With(new RowKey(RowKey.Instances, members.Self), null);
         var needsTrial = !admission.IsRunning || EndsConversion(work, rows);
         var problem = needsTrial ? _trial.Run(work, rows, admission.IsNew) : null;
+        Delay = admission.IsRunning ? problem : null;
         if (problem is not null)
         {
             // A running version stays in service. It keeps the old format, so that a rollback is still possible.
