@@ -20,19 +20,26 @@ public static class TestState
     /// <typeparam name="T">The version to try.</typeparam>
     /// <param name="path">A backup, or a file of <c>synod rows export</c>. It is not changed.</param>
     /// <param name="state">The name that the application passes to <c>AddStateMachine</c>.</param>
+    /// <param name="otherStates">
+    /// The other states of an export that have a table or cell with the same name as this one. Any further name on a
+    /// line of such a table counts as misspelt.
+    /// </param>
     /// <exception cref="StateFormatException">A cluster would refuse the version, or a line is no row.</exception>
     /// <exception cref="UniqueIndexException">The rows violate one of its indexes.</exception>
     /// <exception cref="BackupException">The backup is damaged.</exception>
     /// <exception cref="ArgumentException">The file lacks the state.</exception>
-    public static TestState<T> Open<T>(string path, string state)
+    public static TestState<T> Open<T>(string path, string state, params string[] otherStates)
         where T : TypedStateMachine, new()
     {
         ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(otherStates);
         using var file = File.OpenRead(path);
         var start = new byte[StartBytes];
         var length = file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
         file.Position = 0;
-        return ArchiveHeader.Begins(start.AsSpan(0, length)) ? OpenBackup<T>(file, state) : OpenExport<T>(file, state);
+        return ArchiveHeader.Begins(start.AsSpan(0, length))
+            ? OpenBackup<T>(file, state)
+            : OpenExport<T>(file, state, otherStates);
     }
 
     private static TestState<T> OpenBackup<T>(Stream file, string state)
@@ -47,16 +54,24 @@ public static class TestState
             : opened;
     }
 
-    private static TestState<T> OpenExport<T>(Stream file, string state)
+    private static TestState<T> OpenExport<T>(Stream file, string state, string[] otherStates)
         where T : TypedStateMachine, new()
     {
         var opened = new TestState<T>();
+        var machine = new T();
         HashSet<string> states = [];
+        string? doubt = null;
         foreach (var (number, line) in RowFile.Read(file))
         {
             states.Add(line.State);
             if (line.State != state)
             {
+                var isOwnTable = RowExport.FormatOf(machine, new(line.Table, line.Key)) is not null;
+                if (isOwnTable && !otherStates.Contains(line.State))
+                {
+                    doubt ??= $"line {number}: it has a table of {state}, but the state '{line.State}'. Correct that "
+                        + $"name, or pass it in {nameof(otherStates)}.";
+                }
                 continue;
             }
             var row = line.ToRow();
@@ -73,7 +88,11 @@ public static class TestState
                 throw new StateFormatException($"line {number}: {e.Message}", e);
             }
         }
-        return states.Contains(state) ? opened : throw Absent(state, states);
+        if (!states.Contains(state))
+        {
+            throw Absent(state, states);
+        }
+        return doubt is null ? opened : throw new StateFormatException(doubt);
     }
 
     /// <summary>With a misspelt name, a test would otherwise pass without any row.</summary>

@@ -58,6 +58,29 @@ public sealed partial class ContractClusterTests
             Assert.Equal([0, 1, 2, 3, 4], state.ByDoor.Range(0, 9).Values.Select(static each => each.Door.Number)));
     }
 
+    [Fact]
+    public void A_line_with_a_misspelt_state_is_not_skipped()
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(path, """
+                {"state":"lockers","table":"lockers","key":"a","value":{"Holder":"a","Door":{"Number":1,"Floor":0}}}
+                {"state":"shop","table":"stock","key":"tea","value":1}
+                {"state":"lokers","table":"lockers","key":"b","value":{"Holder":"b","Door":{"Number":2,"Floor":0}}}
+                """);
+
+            var refusal = Assert.Throws<StateFormatException>(() => TestState.Open<Station>(path, Name));
+
+            Assert.Matches("line 3.*lokers", refusal.Message);
+            Assert.Equal(["a"], TestState.Open<Station>(path, Name, "lokers").State.Lockers.Keys);
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
     internal sealed record Door(int Number, int Floor = 0) : OpenRecord;
 
     internal sealed record Locker(string Holder, Door Door) : OpenRecord;
