@@ -14,12 +14,20 @@ internal sealed class WebSocketConnection : GatewayConnection, IDisposable
 {
     private const int ReceiveBytes = 4096;
 
-    /// <summary>How long to wait for the client's close message.</summary>
+    /// <summary>How long to wait for the last send, and for the client's close message.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly WebSocket _socket;
     private readonly Pipe _requests;
     private readonly CancellationTokenSource _aborted;
+
+    /// <summary>
+    /// Cancelling a send resets the connection, even if its bytes have arrived. So a send gets some time after
+    /// <see cref="Aborted"/>; otherwise the client could miss the close message.
+    /// </summary>
+    private readonly CancellationTokenSource _sendsEnded = new();
+
+    private readonly CancellationTokenRegistration _endOfSends;
     private readonly Task _receiving;
     private readonly int _valueBytesMax;
 
@@ -35,6 +43,7 @@ internal sealed class WebSocketConnection : GatewayConnection, IDisposable
             new PipeOptions(pauseWriterThreshold: 2L * valueBytesMax, resumeWriterThreshold: valueBytesMax));
         _aborted = CancellationTokenSource.CreateLinkedTokenSource(closing);
         Aborted = _aborted.Token;
+        _endOfSends = Aborted.Register(() => _sendsEnded.CancelAfter(CloseTimeout));
         _receiving = ReceiveAllAsync();
     }
 
@@ -51,8 +60,14 @@ internal sealed class WebSocketConnection : GatewayConnection, IDisposable
     public override void Abort() => _socket.Abort();
 
     /// <inheritdoc/>
-    public override ValueTask SendAsync(ReadOnlyMemory<byte> json) =>
-        _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: true, Aborted);
+    public override ValueTask SendAsync(ReadOnlyMemory<byte> json)
+    {
+        if (Aborted.IsCancellationRequested)
+        {
+            return ValueTask.FromCanceled(Aborted);
+        }
+        return _socket.SendAsync(json, WebSocketMessageType.Text, endOfMessage: true, _sendsEnded.Token);
+    }
 
     /// <inheritdoc/>
     public override ValueTask SendErrorAsync(GrpcStatus status) =>
@@ -81,7 +96,12 @@ internal sealed class WebSocketConnection : GatewayConnection, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _aborted.Dispose();
+    public void Dispose()
+    {
+        _endOfSends.Dispose();
+        _sendsEnded.Dispose();
+        _aborted.Dispose();
+    }
 
     private async Task ReceiveAllAsync()
     {
@@ -115,7 +135,7 @@ internal sealed class WebSocketConnection : GatewayConnection, IDisposable
             if (length > _valueBytesMax)
             {
                 await _socket.CloseOutputAsync(
-                    WebSocketCloseStatus.MessageTooBig, $"a value of more than {_valueBytesMax} bytes", Aborted)
+                    WebSocketCloseStatus.MessageTooBig, $"a value of more than {_valueBytesMax} bytes", _sendsEnded.Token)
                     .ConfigureAwait(false);
                 return false;
             }
