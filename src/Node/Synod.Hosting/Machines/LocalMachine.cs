@@ -9,12 +9,19 @@ using Synod.Storage.Memory;
 namespace Synod.Hosting.Machines;
 
 /// <summary>The real files, clocks and threads of this process.</summary>
-/// <param name="files">Keeps the files of the node in memory, or null.</param>
-internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
+internal sealed class LocalMachine : Machine
 {
     private readonly MonotonicClock _clock = new();
+    private readonly SharedTicks _ticks;
 
-    public override IFileSystem Files { get; } = new LocalFileSystem(files);
+    /// <param name="files">Keeps the files of the node in memory, or null.</param>
+    public LocalMachine(MemoryMedium? files = null)
+    {
+        _ticks = new SharedTicks(_clock);
+        Files = new LocalFileSystem(files);
+    }
+
+    public override IFileSystem Files { get; }
 
     public override TimeProvider Time => TimeProvider.System;
 
@@ -45,6 +52,9 @@ internal sealed class LocalMachine(MemoryMedium? files = null) : Machine
     public override void Pause() => Thread.Sleep(1); // Offline tools poll the disk, and no actor is there to be woken.
 
     public override Task RunAsync(Func<Task> method) => Task.Run(method);
+
+    public override Task PollAsync(TimeSpan interval, Func<bool> isMet, CancellationToken stop) =>
+        _ticks.PollAsync(interval, isMet, stop);
 
     public override void SendAnswers() => Burst.WakeNow();
 

@@ -120,7 +120,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
             _isStarted = true;
             _fault = _nodeFault.Raise;
         }
-        _loops.Repeat(setup.Settings.HeartbeatInterval, () => Send());
+        _loops.RepeatShort(setup.Settings.HeartbeatInterval, () => Send());
         _loops.Start(_files.RunAsync);
 
         async Task AskAllAsync()

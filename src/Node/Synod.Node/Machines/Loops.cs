@@ -18,7 +18,7 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
     {
         while (true)
         {
-            await Task.Delay(pause > PauseMin ? pause : PauseMin, machine.Time, stop);
+            await Task.Delay(AtLeastMin(pause), machine.Time, stop);
             await step(stop);
         }
     });
@@ -29,6 +29,29 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
         return Task.CompletedTask;
     });
 
+    /// <summary>Repeats a step that never blocks. It wakes fewer threads of an idle node.</summary>
+    public void RepeatShort(TimeSpan interval, Action step)
+    {
+        Start(stop => machine.PollAsync(AtLeastMin(interval), StepAndGoOn, stop));
+
+        bool StepAndGoOn()
+        {
+            step();
+            return false;
+        }
+    }
+
+    /// <summary>Runs a step whenever a check that never blocks finds work for it.</summary>
+    public void RepeatIf(TimeSpan interval, Func<bool> hasWork, Func<CancellationToken, Task> step) =>
+        Start(async stop =>
+        {
+            while (true)
+            {
+                await machine.PollAsync(AtLeastMin(interval), hasWork, stop);
+                await step(stop);
+            }
+        });
+
     public async ValueTask DisposeAsync()
     {
         if (!_stop.IsCancellationRequested)
@@ -38,6 +61,8 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
             _stop.Dispose();
         }
     }
+
+    private static TimeSpan AtLeastMin(TimeSpan pause) => pause > PauseMin ? pause : PauseMin;
 
     private void Cancel() => _stop.Cancel();
 

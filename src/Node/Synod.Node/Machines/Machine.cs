@@ -55,6 +55,19 @@ internal abstract class Machine
     /// <summary>Runs an async method that the application has called, outside the context of that caller.</summary>
     public virtual Task RunAsync(Func<Task> method) => method();
 
+    /// <summary>Asks once in each interval, until the answer is true.</summary>
+    /// <param name="interval">At least a millisecond. The first question can come sooner.</param>
+    /// <param name="isMet">Must not wait for a disk or a peer, because all such checks can share one thread.</param>
+    /// <param name="stop">Cancels the task, but not during a question.</param>
+    public virtual async Task PollAsync(TimeSpan interval, Func<bool> isMet, CancellationToken stop)
+    {
+        do
+        {
+            await Task.Delay(interval, Time, stop);
+        }
+        while (!isMet());
+    }
+
     /// <summary>Lets a machine with other proportions change the sizes and times of a part.</summary>
     public virtual T Tune<T>(T options) => options;
 

@@ -67,7 +67,7 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
             _isRunning = true;
         }
         _loops.Start(RunAsync);
-        _loops.Repeat(context.Settings.HeartbeatInterval, () => _traffic.Look(this));
+        _loops.RepeatShort(context.Settings.HeartbeatInterval, () => _traffic.Look(this));
     }
 
     public Standing StandingOf(NodeId member) => _links.Standings.Of(member);

@@ -89,13 +89,13 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
     {
         _isStarted = true;
         Array.ForEach(_open, static entry => entry.Store.Start());
-        _loops.Repeat(context.Settings.HeartbeatInterval / 2, () =>
+        _loops.RepeatShort(context.Settings.HeartbeatInterval / 2, () =>
         {
             _ = context.Keys.Status; // This begins its read, so that the first probe need not wait for it.
             Stalls.Look(_open);
             Report();
         });
-        _loops.Repeat(context.Settings.HeartbeatInterval / 2, FollowCatalogueAsync);
+        _loops.RepeatIf(context.Settings.HeartbeatInterval / 2, DifferFromCatalogue, FollowCatalogueAsync);
     }
 
     /// <summary>Acknowledges nothing from now on. The keys stop last, because the others follow them.</summary>
@@ -144,19 +144,36 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
         context.Board.Report([.. all.Select(status => status with { NeedsLogin = needsLogin })]);
     }
 
+    private bool DifferFromCatalogue()
+    {
+        var catalogue = context.Board.Catalogue;
+        return Unwanted(catalogue).Any() || Lacking(catalogue).Any();
+    }
+
+    private IEnumerable<(StoreName Name, IRemovableStore Store)> Unwanted(StoreCatalogue catalogue)
+    {
+        foreach (var plan in context.Setup.Removed)
+        {
+            if (Find(plan.Name) is IRemovableStore store && context.Board.List is { } list
+                && catalogue.IsRemovedByAll(plan.Name, list))
+            {
+                yield return (plan.Name, store);
+            }
+        }
+    }
+
+    private IEnumerable<StoreName> Lacking(StoreCatalogue catalogue) =>
+        NodeStores.Wanted(context.Board)
+            .Where(name => Find(name) is null && (RemovedPlanOf(name) is null || catalogue.IsInUse(name)));
+
     private async Task FollowCatalogueAsync(CancellationToken cancellation)
     {
         var catalogue = context.Board.Catalogue;
-        foreach (var name in context.Setup.Removed.Select(static plan => plan.Name))
+        foreach (var (name, store) in Unwanted(catalogue))
         {
-            if (Find(name) is IRemovableStore store && context.Board.List is { } list
-                && catalogue.IsRemovedByAll(name, list))
-            {
-                await RemoveAsync(name, store);
-            }
+            await RemoveAsync(name, store);
         }
-        foreach (var name in NodeStores.Wanted(context.Board)
-            .Where(name => Find(name) is null && (RemovedPlanOf(name) is null || catalogue.IsInUse(name))))
+        foreach (var name in Lacking(catalogue))
         {
             if (!Array.Exists(_open, entry => StoreKinds.Collide(entry.Name, name))
                 && (RemovedPlanOf(name) ?? context.Setup.Standby(name)) is { } plan)
