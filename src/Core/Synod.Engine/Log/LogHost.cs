@@ -335,6 +335,7 @@ public sealed class LogHost
         if (Fault is null)
         {
             _records.Write(now, TrimmedUpTo);
+            _packets.Votes.Look(now, Delays.Progress);
             _packets.Add(Output, _records.PersistedUpTo);
             _packets.Flush();
             Counters.DroppedPackets = _packets.Dropped;

@@ -19,7 +19,7 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
     private const int PacketBytesMax = 1 << 20;
     private const int PoolMax = 64;
 
-    private readonly record struct Held(ulong After, NodeId To, PeerLane Lane, ByteWriter Packet);
+    private readonly record struct Held(ulong After, NodeId To, PeerLane Lane, ByteWriter Packet, bool HasOnlyVotes);
 
     private sealed class Pending(NodeId to, PeerLane lane)
     {
@@ -28,6 +28,7 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
         public ByteWriter? Now;
         public ByteWriter? Later;
         public ulong After;
+        public bool HasLaterMoreThanVotes;
     }
 
     private readonly List<Pending> _pending = [];
@@ -37,6 +38,8 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
 
     /// <summary>The header of new packets. Packets that wait for the disk keep theirs.</summary>
     public PacketHeader Header { get; set; } = header;
+
+    public VoteLane Votes { get; } = new();
 
     /// <summary>The packets that wait for the disk.</summary>
     public int HeldPackets => _held.Count;
@@ -58,10 +61,12 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
             {
                 MessageCodec.Write(For(outgoing.To, PeerLane.Data).Now ??= Rent(), output, outgoing);
             }
-            var pending = For(outgoing.To, LaneOf(outgoing.Kind));
+            var isVote = outgoing.Kind == MessageKind.Accepted;
+            var pending = For(outgoing.To, isVote ? Votes.Current : LaneOf(outgoing.Kind));
             if (outgoing.AfterRecord > persistedUpTo)
             {
                 pending.Later ??= Rent();
+                pending.HasLaterMoreThanVotes |= !isVote;
                 pending.After = Math.Max(pending.After, outgoing.AfterRecord);
                 MessageCodec.Write(pending.Later, output, outgoing);
                 HoldIfLarge(pending);
@@ -97,14 +102,14 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
         {
             _held.Dequeue();
             _heldBytes -= held.Packet.Length;
-            Send(held.To, held.Lane, held.Packet);
+            // A backlog can have begun while the votes waited for the disk.
+            Send(held.To, held.HasOnlyVotes ? Votes.Current : held.Lane, held.Packet);
         }
     }
 
     private static PeerLane LaneOf(MessageKind kind) => kind switch
     {
-        MessageKind.Accept or MessageKind.Accepted or MessageKind.Chosen or MessageKind.Forward
-            or MessageKind.Promise => PeerLane.Data,
+        MessageKind.Accept or MessageKind.Chosen or MessageKind.Forward or MessageKind.Promise => PeerLane.Data,
         MessageKind.Learn => PeerLane.Bulk,
         _ => PeerLane.Control,
     };
@@ -153,17 +158,19 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
             }
             else
             {
-                _held.Enqueue(new Held(pending.After, pending.To, pending.Lane, packet));
+                _held.Enqueue(new Held(pending.After, pending.To, pending.Lane, packet, !pending.HasLaterMoreThanVotes));
                 _heldBytes += packet.Length;
             }
             pending.Later = null;
             pending.After = 0;
+            pending.HasLaterMoreThanVotes = false;
         }
     }
 
     private void Send(NodeId to, PeerLane lane, ByteWriter packet)
     {
         SentBytes += packet.Length;
+        Votes.NoteSent(lane, packet.Length);
         if (!peers.TrySend(to, lane, packet.Span))
         {
             Dropped++;

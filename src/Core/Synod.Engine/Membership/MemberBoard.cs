@@ -217,7 +217,8 @@ public sealed class MemberBoard
     {
         var ranking = RankingAt(now, voters);
         var proofs = (Followed ?? this).Proofs;
-        return candidates.OrderByDescending(each => ranking.Of(each, proofs?.StandingOf(each) ?? default));
+        return candidates.OrderByDescending(each => ranking.Of(each, proofs?.StandingOf(each) ?? default))
+            .ThenByDescending(ranking.HasCaughtUp);
     }
 
     /// <summary>In group 0: forgets a removed group, because changes of members would wait for it.</summary>

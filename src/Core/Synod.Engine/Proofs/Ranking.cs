@@ -71,6 +71,9 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     /// <summary>Catching up does not count, because no follower of a faulty leader can prove it.</summary>
     public bool HasOwnSteps(NodeId member) => CopyOf(member) is { Runs: true, Missing: null or ProofStep.CatchUp };
 
+    /// <summary>A new leader that lags serves no read until it has fetched the chosen decrees.</summary>
+    public bool HasCaughtUp(NodeId member) => CopyOf(member) is { Runs: true, Missing: null };
+
     /// <summary>Lines that are narrow without a load carry no backlog better, and may not end an election.</summary>
     public bool HasWideLinesBeside(NodeId member) => voters.Any(other => other != member && HasOwnSteps(other)
         && PartnersOf(other, Needed).Count(each => IsWide(other, each) && IsWide(each, other))

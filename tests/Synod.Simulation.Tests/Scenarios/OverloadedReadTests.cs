@@ -1,0 +1,58 @@
+using Synod.Contracts;
+using Synod.Engine.Lifecycle;
+using Synod.Engine.Requests;
+using Synod.Simulation.WholeNodes;
+using static Synod.Simulation.Tests.LedCluster;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>All lines are too narrow for the writes, so a leader tries a successor that can do no better.</summary>
+[Trait("Category", "Slow")]
+public sealed class OverloadedReadTests
+{
+    private const int Seconds = 36;
+
+    [Theory]
+    [InlineData(180_000, false, 3)]
+    [InlineData(360_000, false, 3)]
+    [InlineData(180_000, true, 3)]
+    [InlineData(360_000, true, 1)] // A follower that needs its whole line for new decrees never catches up.
+    public void Reads_go_on_when_the_leadership_moves_over_full_lines(int bytes, bool doAllWrite, int readersMin) =>
+        Run(async cluster =>
+        {
+            var elections = cluster.Elections;
+            var follower = cluster.OtherThan(cluster.Leader);
+            cluster.Narrow(mbit: 6);
+            List<Read> earlier = [];
+
+            for (var second = 0; second < Seconds; second++)
+            {
+                var reads = cluster.Members.ConvertAll(Read.Begin);
+                var entry = doAllWrite ? cluster.Members[second % 3] : follower;
+                await cluster.LoadAsync(() => entry, StoreName.Keys, bytes, seconds: 1);
+                var answered = earlier.Count(static read => read.IsAnswered);
+                Assert.True(second == 0 || answered >= readersMin, $"{answered} members answer in second {second}");
+                earlier = reads;
+            }
+
+            Assert.Equal(elections + 2, cluster.Elections);
+        });
+
+    private sealed class Read() : QueryRequest(linearizable: true)
+    {
+        public bool IsAnswered { get; private set; }
+
+        public static Read Begin(NodeMachine member)
+        {
+            var read = new Read();
+            member.Process!.Find(StoreName.Keys)!.Log!.Submit(read);
+            return read;
+        }
+
+        public override void Run(IStateMachine state) => IsAnswered = true;
+
+        public override void Fail(Failure failure) => IsAnswered = false;
+    }
+}
