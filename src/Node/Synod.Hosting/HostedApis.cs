@@ -34,7 +34,7 @@ internal static class HostedApis
         own.AddLongWrites(keys.Node, groups, options.RefusesLongWrites);
         groups.Measure(metrics.Add(life.Measure(http.MeterScope)).Create("Synod.Engine"));
         http.BeforeScrape = life.Health.RefreshAsync;
-        http.NodePages["/state"] = new StatePage(life.Health, life.Checkup);
+        http.NodePages["/state"] = new StatePage(life.Health, life.Checkup, http.NewPageBuilder());
         var upkeep = new HostUpkeep(life, options.Backups, [options.PeerTls, options.ClientTls], audit, metrics);
         life.Checkup.HostFacts =
             metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options), upkeep)).Read;
@@ -57,7 +57,8 @@ internal static class HostedApis
             Relay = registers?.Relay,
             Blobs = life.Stores.All.OfType<BlobHost>().FirstOrDefault()?.Node,
         };
-        http.NodePages["/check"] = new CheckPage(life, new("console") { Authenticator = hosted.Authenticator });
+        http.NodePages["/check"] =
+            new CheckPage(life, new("console") { Authenticator = hosted.Authenticator }, http.NewPageBuilder());
         http.NodePages["/drain"] = new DrainPage(life, new("console") { Authenticator = hosted.Authenticator });
         tls.Measure(http.MeterScope, hosted.Authenticator);
         foreach (var create in options.HttpApis)

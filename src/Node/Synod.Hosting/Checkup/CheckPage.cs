@@ -11,7 +11,7 @@ namespace Synod.Hosting.Checkup;
 /// <c>/check</c>: the findings for <c>synod check</c>, as JSON. Like the status of etcd's API it needs a user, because
 /// it lists the weak points of the cluster.
 /// </summary>
-internal sealed class CheckPage(NodeLife life, ClientContext clients) : PlainPage
+internal sealed class CheckPage(NodeLife life, ClientContext clients, PageBuilder builder) : PlainPage
 {
     /// <inheritdoc/>
     public override async Task ServeAsync(HttpContext http)
@@ -31,8 +31,12 @@ internal sealed class CheckPage(NodeLife life, ClientContext clients) : PlainPag
             await Write(http, StatusCodes.Status401Unauthorized, Text, "Log in first.\n").ConfigureAwait(false);
             return;
         }
-        await life.Proofs.AskAsync().ConfigureAwait(false);
-        var page = JsonSerializer.Serialize(new CheckAnswer(life.Checkup.Findings), StateJson.Default.CheckAnswer);
-        await Write(http, StatusCodes.Status200OK, Json, page).ConfigureAwait(false);
+        if (await builder.BuildOrRefuseAsync(http, life.Proofs.AskAsync, Build).ConfigureAwait(false) is { } page)
+        {
+            await Write(http, StatusCodes.Status200OK, Json, page).ConfigureAwait(false);
+        }
     }
+
+    private byte[] Build() =>
+        JsonSerializer.SerializeToUtf8Bytes(new CheckAnswer(life.Checkup.Findings), StateJson.Default.CheckAnswer);
 }

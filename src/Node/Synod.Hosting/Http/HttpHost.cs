@@ -118,6 +118,9 @@ public sealed class HttpHost : IAsyncDisposable
     /// <summary>Creates the counter for the refusals of an API. Call it before the start.</summary>
     internal LimitRefusals RefusalsOf(string api) => _requests.Add(new LimitRefusals(api, _log, Time));
 
+    /// <summary>Each page needs its own, so that a blocked page delays no other.</summary>
+    internal PageBuilder NewPageBuilder() => new(Time, Loggers);
+
     /// <summary>Adds an API. The host disposes it.</summary>
     public void Add(IHttpApi api) => _apis.Add(api);
 
@@ -213,7 +216,7 @@ public sealed class HttpHost : IAsyncDisposable
     {
         var pages = new Dictionary<string, PlainPage>(NodePages, StringComparer.Ordinal)
         {
-            ["/metrics"] = new MetricsPage(_metrics, _requests, _apis) { BeforeScrape = BeforeScrape },
+            ["/metrics"] = new MetricsPage(_metrics, _requests, _apis, NewPageBuilder()) { BeforeScrape = BeforeScrape },
             ["/version"] = new VersionPage(_apis),
         };
         foreach (var (path, page) in _apis.SelectMany(api => api.Pages))

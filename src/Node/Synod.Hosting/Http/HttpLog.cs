@@ -25,4 +25,10 @@ internal static partial class HttpLog
         "Client connections cannot be accepted, the node tries again: {Problem}. "
         + "Raise the limit of open files if that is the cause.")]
     public static partial void AcceptFailed(this ILogger log, string problem);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The page {Path} was not built in {Seconds} s, so its requests get the status 503. "
+        + "Check the disk and the load of the machine.")]
+    public static partial void PageIsLate(this ILogger log, string? path, int seconds);
 }

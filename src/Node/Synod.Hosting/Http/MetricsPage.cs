@@ -8,8 +8,8 @@ using Synod.Hosting.Serving;
 namespace Synod.Hosting.Http;
 
 /// <summary><c>/metrics</c>, in the text format of Prometheus.</summary>
-internal sealed class MetricsPage(MetricsCollector collector, ApiRequests requests, IReadOnlyList<IHttpApi> apis)
-    : PlainPage
+internal sealed class MetricsPage(
+    MetricsCollector collector, ApiRequests requests, IReadOnlyList<IHttpApi> apis, PageBuilder builder) : PlainPage
 {
     private const string Gzip = "gzip";
 
@@ -22,7 +22,21 @@ internal sealed class MetricsPage(MetricsCollector collector, ApiRequests reques
     /// <inheritdoc/>
     public override async Task ServeAsync(HttpContext http)
     {
-        await BeforeScrape().ConfigureAwait(false);
+        if (await builder.BuildOrRefuseAsync(http, BeforeScrape, Build).ConfigureAwait(false) is not { } bytes)
+        {
+            return;
+        }
+        http.Response.Headers.Vary = HeaderNames.AcceptEncoding;
+        if (AcceptsGzip(http.Request))
+        {
+            http.Response.Headers.ContentEncoding = Gzip;
+            bytes = Compress(bytes);
+        }
+        await Write(http, StatusCodes.Status200OK, PrometheusText.ContentType, bytes).ConfigureAwait(false);
+    }
+
+    private byte[] Build()
+    {
         var text = new StringBuilder();
         collector.WriteTo(text);
         requests.Durations.WriteTo(text);
@@ -31,14 +45,7 @@ internal sealed class MetricsPage(MetricsCollector collector, ApiRequests reques
             api.WriteMetrics(text);
         }
         ProcessMetrics.WriteTo(text);
-        http.Response.Headers.Vary = HeaderNames.AcceptEncoding;
-        var bytes = Encoding.UTF8.GetBytes(text.ToString());
-        if (AcceptsGzip(http.Request))
-        {
-            http.Response.Headers.ContentEncoding = Gzip;
-            bytes = Compress(bytes);
-        }
-        await Write(http, StatusCodes.Status200OK, PrometheusText.ContentType, bytes).ConfigureAwait(false);
+        return Encoding.UTF8.GetBytes(text.ToString());
     }
 
     private static bool AcceptsGzip(HttpRequest request) =>

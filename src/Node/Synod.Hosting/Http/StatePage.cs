@@ -9,8 +9,8 @@ using Synod.Node.Strength;
 
 namespace Synod.Hosting.Http;
 
-/// <summary><c>/state</c>: the state of the node and of each store, as JSON. Its status is always 200.</summary>
-internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainPage
+/// <summary><c>/state</c>: the state of the node and of each store, as JSON.</summary>
+internal sealed class StatePage(NodeHealth health, NodeCheckup checkup, PageBuilder builder) : PlainPage
 {
     /// <inheritdoc/>
     public override bool IsForMonitoring => true;
@@ -18,14 +18,15 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
     /// <inheritdoc/>
     public override async Task ServeAsync(HttpContext http)
     {
-        if (http.Request.Query.ContainsKey("quick"))
+        Func<Task> prepare = http.Request.Query.ContainsKey("quick") ? health.RefreshAsync : health.ProveAsync;
+        if (await builder.BuildOrRefuseAsync(http, prepare, Build).ConfigureAwait(false) is { } page)
         {
-            await health.RefreshAsync().ConfigureAwait(false);
+            await Write(http, StatusCodes.Status200OK, Json, page).ConfigureAwait(false);
         }
-        else
-        {
-            await health.ProveAsync().ConfigureAwait(false);
-        }
+    }
+
+    private byte[] Build()
+    {
         var state = health.State;
         var text = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(text))
@@ -71,7 +72,7 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup) : PlainP
             json.WriteEndArray();
             json.WriteEndObject();
         }
-        await Write(http, StatusCodes.Status200OK, Json, text.WrittenSpan.ToArray()).ConfigureAwait(false);
+        return text.WrittenSpan.ToArray();
     }
 
     private static void Write(Utf8JsonWriter json, Weakness weakness)
