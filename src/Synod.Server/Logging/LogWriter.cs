@@ -13,8 +13,12 @@ internal sealed class LogWriter : IDisposable
     private const int LinesMax = 8192;
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// The caller wakes the thread itself. Otherwise the wake would be a work item of the thread pool, and a blocked
+    /// pool would silence the log.
+    /// </summary>
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(
-        new BoundedChannelOptions(LinesMax) { SingleReader = true });
+        new BoundedChannelOptions(LinesMax) { SingleReader = true, AllowSynchronousContinuations = true });
 
     private readonly TextWriter _output;
     private readonly Thread _thread;
