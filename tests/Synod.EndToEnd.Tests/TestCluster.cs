@@ -221,8 +221,10 @@ internal sealed class TestCluster : IAsyncDisposable
         catch (TaskCanceledException e)
         {
             // Further requests show whether the node, the page or only that connection hangs.
+            var threads = node.IsRunning ? DescribeThreads(node.ProcessId) : "";
             var pages = await Task.WhenAll(DescribeAsync(path), DescribeAsync("/version"));
-            throw new TaskCanceledException($"{node.Name} was silent. Afterwards {string.Join(", ", pages)}.", e);
+            throw new TaskCanceledException(
+                $"{node.Name} was silent. Afterwards {string.Join(", ", pages)}. Its threads:\n{threads}", e);
         }
 
         async Task<string> DescribeAsync(string page)
@@ -230,6 +232,23 @@ internal sealed class TestCluster : IAsyncDisposable
             Task request = _http.GetStringAsync(new Uri(node.Endpoint, page));
             await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return $"{page}: {request.Status}";
+        }
+    }
+
+    /// <summary>Shows a thread that a tracer has stopped, that spins, or that waits in the kernel.</summary>
+    private static string DescribeThreads(int process)
+    {
+        try
+        {
+            var lines =
+                from task in Directory.GetDirectories($"/proc/{process}/task")
+                let status = File.ReadAllText(Path.Combine(task, "stat")).Split(' ').Take(17)
+                select $"{string.Join(' ', status)} {File.ReadAllText(Path.Combine(task, "wchan"))}";
+            return string.Join('\n', lines);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return e.Message;
         }
     }
 
