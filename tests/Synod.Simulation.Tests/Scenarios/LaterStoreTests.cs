@@ -1,7 +1,9 @@
+using Synod.Engine.Lifecycle;
 using Synod.KeyValue;
 using Synod.Node.Backup;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
 using Synod.ZooKeeper;
@@ -69,6 +71,43 @@ public sealed class LaterStoreTests
 
             await AssertAboveAsync(floor, tools, [spare]);
         });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Its_founders_agree_although_only_some_have_compacted_beyond_the_lowest_first_slot(int lagging) =>
+        Run(1, [], options: new(), script: async (world, tools) =>
+        {
+            await tools.RestClientsAsync();
+            var backup = await tools.Members[0].Process!.CallAsync(ClusterChanges.BackUpAsync);
+            var bump = Epoch.SkippedWithoutClock - RevisionOf(tools.Members[0]) - 5;
+            tools.Members.ForEach(static member => member.Stop());
+            await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!, new RestoreChoices(bump, [])));
+            Assert.True(FloorOf(tools.Members[lagging]) < Epoch.SkippedWithoutClock);
+            tools.Members[lagging].Stop();
+            var ahead = tools.Members[1];
+            var keys = ahead.Process!.Find(StoreName.Keys)!;
+            while (RevisionOf(ahead) <= Epoch.SkippedWithoutClock)
+            {
+                await PlainWrites.WriteAsync(keys, "key", [1]);
+            }
+            await PlainWrites.CommandAsync(keys, writer => writer.Compact(Epoch.SkippedWithoutClock));
+            await world.Routines.DelayAsync(2000);
+            Assert.Equal(Epoch.SkippedWithoutClock, FloorOf(ahead));
+
+            tools.Members.ForEach(static member => member.Stop());
+            tools.Members.ForEach(member => tools.Start(member, [NodeWorld.Tree]));
+
+            await tools.ReadyAsync(tools.Members);
+            Assert.All(tools.Members, member =>
+            {
+                var tree = member.Process!.Find(NodeWorld.Tree)!.Log!;
+                Assert.Equal(lagging != 0, tree.State.AppliedUpTo.Number >= Epoch.SkippedWithoutClock);
+                Assert.Equal(0, tree.Snapshots!.Received);
+            });
+        });
+
+    private static long RevisionOf(NodeMachine member) => member.Process!.Keys.Node.State.Store.CurrentRevision;
 
     private static ClusterChanges ChangesOf(NodeWorld world, OperatorTools tools, ulong seed) =>
         new(world, tools, new LostDisks(world, tools, new Chance(seed)), new Chance(seed));

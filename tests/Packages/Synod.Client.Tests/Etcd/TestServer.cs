@@ -36,10 +36,14 @@ internal sealed class TestServer : IAsyncDisposable
 
     public int Puts => _puts;
 
+    /// <summary>Replaces the page of the start for later requests.</summary>
+    public string? LaterPage { get; set; }
+
     /// <param name="handler">Returns true if it answered the request, false for the default response.</param>
     /// <param name="page">The answer to each GET of HTTP/1.1; null if the server speaks only HTTP/2.</param>
     public static async Task<TestServer> StartAsync(Func<HttpContext, Task<bool>>? handler = null, string? page = null)
     {
+        TestServer? self = null;
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(options =>
@@ -51,11 +55,12 @@ internal sealed class TestServer : IAsyncDisposable
             options.Listen(IPAddress.Loopback, 0, listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
-                listen.Use(next => page is null ? next : connection => AnswerPageAsync(connection, page, next));
+                listen.Use(next => page is null
+                    ? next
+                    : connection => AnswerPageAsync(connection, self?.LaterPage ?? page, next));
             });
         });
         var app = builder.Build();
-        TestServer? self = null;
         app.Run(async context =>
         {
             Interlocked.Increment(ref self!._requests);
