@@ -158,7 +158,8 @@ internal sealed class PacketOutbox(IPeers peers, PacketHeader header)
             }
             else
             {
-                _held.Enqueue(new Held(pending.After, pending.To, pending.Lane, packet, !pending.HasLaterMoreThanVotes));
+                var hasOnlyVotes = !pending.HasLaterMoreThanVotes;
+                _held.Enqueue(new Held(pending.After, pending.To, pending.Lane, packet, hasOnlyVotes));
                 _heldBytes += packet.Length;
             }
             pending.Later = null;

@@ -216,7 +216,8 @@ public sealed class HttpHost : IAsyncDisposable
     {
         var pages = new Dictionary<string, PlainPage>(NodePages, StringComparer.Ordinal)
         {
-            ["/metrics"] = new MetricsPage(_metrics, _requests, _apis, NewPageBuilder()) { BeforeScrape = BeforeScrape },
+            ["/metrics"] =
+                new MetricsPage(_metrics, _requests, _apis, NewPageBuilder()) { BeforeScrape = BeforeScrape },
             ["/version"] = new VersionPage(_apis),
         };
         foreach (var (path, page) in _apis.SelectMany(api => api.Pages))
