@@ -10,6 +10,8 @@ public sealed partial class AnswerEnumTests
     private static readonly Func<JsonNode, JsonNode> Shift =
         RowUpgrade.Convert("Verdict", static old => (int)old! + 1, static now => (int)now! - 1);
 
+    private static readonly Func<JsonNode, JsonNode> Renaming = RowUpgrade.Rename("Verdict", "Result");
+
     private readonly Replica _replica = new(members: 1);
 
     private enum Verdict { Declined, Paid }
@@ -46,6 +48,31 @@ public sealed partial class AnswerEnumTests
         Run<Moved, Verdict>(Verdict.Paid);
 
         AssertRefused<WithTable, Shifted>();
+    }
+
+    [Fact]
+    public void A_table_does_not_guard_an_answer_from_before_its_declaration()
+    {
+        Run<Moved, Receipt<Verdict>>(new(Verdict.Paid));
+
+        AssertRefused<WithPlainTable, Receipt<Shifted>>();
+    }
+
+    [Fact]
+    public void A_declared_rename_keeps_the_enum()
+    {
+        Run<Moved, Receipt<Verdict>>(new(Verdict.Paid));
+
+        Assert.Equal(new(Verdict.Paid), Run<Renamed<Verdict>, Outcome<Verdict>>());
+    }
+
+    [Fact]
+    public void A_rename_does_not_hide_a_renumbered_enum()
+    {
+        Run<Older, Receipt<Verdict>>(new(Verdict.Paid));
+
+        AssertRefused<OlderRenamed<Shifted>, Outcome<Shifted>>();
+        Assert.Equal(new(Verdict.Paid), Run<OlderRenamed<Verdict>, Outcome<Verdict>>());
     }
 
     [Fact]
@@ -106,6 +133,23 @@ public sealed partial class AnswerEnumTests
         public Table<Receipt<Shifted>> Receipts => Table<Receipt<Shifted>>("receipts", Shift);
     }
 
+    private sealed class WithPlainTable() : ContractState(VerdictJson.Default)
+    {
+        public Table<Receipt<Shifted>> Receipts => Table<Receipt<Shifted>>("receipts");
+    }
+
+    private sealed class Renamed<T>() : ContractState(VerdictJson.Default)
+    {
+        public AnswerUpgrades Receipts => UpgradeAnswers<Outcome<T>>("receipts", Renaming);
+    }
+
+    private sealed class OlderRenamed<T>() : TypedStateMachine(VerdictJson.Default)
+    {
+        public AnswerUpgrades Receipts => UpgradeAnswers<Outcome<T>>("receipts", Renaming);
+    }
+
+    private sealed record Outcome<T>(T Result);
+
     private sealed record Pay<T> : ICommand<TypedStateMachine, T>
     {
         public static T? Answer { get; set; }
@@ -134,6 +178,8 @@ public sealed partial class AnswerEnumTests
     [JsonSerializable(typeof(Receipt<Verdict>)), JsonSerializable(typeof(Pay<Receipt<Verdict>>))]
     [JsonSerializable(typeof(Receipt<Shifted>)), JsonSerializable(typeof(Pay<Receipt<Shifted>>))]
     [JsonSerializable(typeof(Pay<Verdict>)), JsonSerializable(typeof(Pay<Shifted>))]
+    [JsonSerializable(typeof(Outcome<Verdict>)), JsonSerializable(typeof(Pay<Outcome<Verdict>>))]
+    [JsonSerializable(typeof(Outcome<Shifted>)), JsonSerializable(typeof(Pay<Outcome<Shifted>>))]
     [JsonSerializable(typeof(Ask)), JsonSerializable(typeof(NextAsk))]
     private sealed partial class VerdictJson : JsonSerializerContext;
 }

@@ -29,18 +29,47 @@ public sealed partial class UndeclaredAnswerTests
         Assert.Throws<StateFormatException>(() => Repeated<Full<Verdict>, Brief<Shifted>>(new(Verdict.Paid)));
     }
 
-    private static TNext Repeated<TFirst, TNext>(TFirst answer)
+    [Fact]
+    public void A_late_declaration_does_not_replace_the_rename()
+    {
+        Full<Verdict> answer = new(Verdict.Paid, 3);
+
+        Assert.Throws<StateFormatException>(() => Repeated<Full<Verdict>, Declaring, Renamed>(answer));
+        Assert.Throws<StateFormatException>(() => Repeated<Full<Verdict>, WithTable, Renamed>(answer));
+        Assert.Equal(new(Verdict.Paid, 3), Repeated<Full<Verdict>, Renaming, Renamed>(answer));
+        Assert.Equal(new(Verdict.Paid, 7), Repeated<Brief<Verdict>, Declaring, Renamed>(new(Verdict.Paid)));
+    }
+
+    private static TNext Repeated<TFirst, TNext>(TFirst answer) => Repeated<TFirst, Till, TNext>(answer);
+
+    private static TNext Repeated<TFirst, TState, TNext>(TFirst answer)
+        where TState : Till, new()
     {
         var state = new TestState<Till>();
         Pay<TFirst>.Answer = answer;
         state.Execute(new Pay<TFirst>(), "id");
         Pay<TNext>.Answer = default;
-        return state.Execute(new Pay<TNext>(), "id");
+        return state.StartBeside<TState>().Execute(new Pay<TNext>(), "id");
     }
 
-    private sealed class Till() : ContractState(TillJson.Default)
+    private class Till() : ContractState(TillJson.Default)
     {
         public Cell<int> Count => Cell("count", 0);
+    }
+
+    private sealed class Declaring : Till
+    {
+        public AnswerUpgrades Receipts => UpgradeAnswers<Renamed>("receipts");
+    }
+
+    private sealed class WithTable : Till
+    {
+        public Table<Renamed> Receipts => Table<Renamed>("receipts");
+    }
+
+    private sealed class Renaming : Till
+    {
+        public AnswerUpgrades Receipts => UpgradeAnswers<Renamed>("receipts", RowUpgrade.Rename("Fee", "Charge"));
     }
 
     private sealed record Pay<T> : ICommand<Till, T>

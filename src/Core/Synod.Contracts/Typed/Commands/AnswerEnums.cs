@@ -5,7 +5,7 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>Keeps the names of an answer's enums in its note, so that no number can get another meaning.</summary>
 /// <remarks>The methods take the answer in the own formats.</remarks>
-internal readonly struct AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
+internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
 {
     /// <summary>The note must have its versions already.</summary>
     public void Record(byte[] answer) =>
@@ -40,25 +40,48 @@ internal readonly struct AnswerEnums(UnitOfWork work, Type type, AnswerNote note
         ? RowUpgrade.Convert(path, static _ => null, static _ => null)(part)
         : new JsonObject();
 
+    /// <summary>The path of a part without its subtype, because the paths of a row begin with that.</summary>
+    private static string StartOf(JsonPlace part) =>
+        part.Contract == part.Declared ? part.Path : RowPath.ParentOf(part.Path);
+
+    /// <summary>The path before the renames that the kept answer lacks, so that all versions agree on it.</summary>
+    private string StoredPathOf(string path, RowFormat format, string start)
+    {
+        if (!path.StartsWith(start, StringComparison.Ordinal) || path[start.Length..] is not ['.' or '[' or '(', ..])
+        {
+            return path;
+        }
+        var stored = UpgradesOf(format).Reverse()
+            .Aggregate(RowPath.Root + path[start.Length..], static (later, upgrade) => upgrade.PathBefore(later));
+        return start + stored[RowPath.Root.Length..];
+    }
+
+    private IEnumerable<UpgradeShape> UpgradesOf(RowFormat format) =>
+        format.Upgrades.Skip((int)note.VersionOf(format)).Select(RowUpgrade.ShapeOf);
+
     private List<StoredEnum> ValuesIn(byte[] answer, bool trustsCatalogs)
     {
         if (!work.Json.Stored.HasEnums(type))
         {
             return [];
         }
-        var versions = note.Versions;
-        var rest = new AnswerFormats(work.Schema, work.Json, type).Convert(answer, versions, (format, part) =>
+        var formats = new AnswerFormats(work.Schema, work.Json, type);
+        var rest = formats.Convert(answer, note, (format, part) =>
         {
-            var kept = versions.Find(each => each.Format == format.Name);
-            // The catalog of an answer says nothing about the time before its declaration.
-            if (trustsCatalogs && (format.Table != RowKey.Answers || kept.Format is not null))
+            if (trustsCatalogs && AnswerFormats.IsChecked(format, note, work.Rows))
             {
                 return new JsonObject();
             }
-            var functions = format.Upgrades.Skip((int)kept.Version).Select(RowUpgrade.ShapeOf)
-                .Where(static upgrade => upgrade.IsFunction).ToList();
+            var functions = UpgradesOf(format).Where(static upgrade => upgrade.IsFunction).ToList();
             return functions is [] ? null : functions.Aggregate(part.DeepClone(), WithoutConverted);
         });
-        return work.Json.Stored.EnumsOf(rest, type, 0);
+        var values = work.Json.Stored.EnumsOf(rest, type, 0);
+        var parts = values is [] ? [] : formats.PartsOf(rest, note);
+        // The items of a list have one path, and a second pass could rename a value again.
+        foreach (var (format, start) in parts.Select(static part => (part.Format, StartOf(part.Place))).Distinct())
+        {
+            values = values.ConvertAll(value => value with { Path = StoredPathOf(value.Path, format, start) });
+        }
+        return values;
     }
 }

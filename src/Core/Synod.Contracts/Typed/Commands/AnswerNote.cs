@@ -12,7 +12,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Shape">The checksum of its shape.</param>
 /// <param name="Values">Checksums of the paths and values in it. The values themselves could be secret.</param>
 /// <param name="AnswerPaths">Checksums of the paths in the shape of the answer.</param>
-/// <param name="Versions">The versions above 0 of the formats in the answer.</param>
+/// <param name="Versions">The formats in the answer. Without the contract, tables in their first one are omitted.</param>
 internal sealed record AnswerNote(
     string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
     List<(string Format, uint Version)> Versions)
@@ -104,6 +104,10 @@ internal sealed record AnswerNote(
     }
 
     public bool Has(string path) => AnswerPaths.Contains(ChecksumOf(path));
+
+    public bool Names(RowFormat format) => Versions.Exists(kept => kept.Format == format.Name);
+
+    public uint VersionOf(RowFormat format) => Versions.Find(kept => kept.Format == format.Name).Version;
 
     public bool Store(string path) => CalculatedPaths?.Contains(ChecksumOf(path)) == false;
 

@@ -26,11 +26,11 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
             throw new StateFormatException($"{what} cannot be stored, because {mismatch}.");
         }
         var isDowngraded = false;
-        var written = _formats.Convert(own, [], (format, part) =>
+        var written = _formats.Convert(own, null, (format, part) =>
         {
             var row = _codec.Write(what, format, RowText.BytesOf(part));
             isDowngraded |= row.Upgrades < format.Version;
-            if (!note.Versions.Contains((format.Name, row.Upgrades)))
+            if (!note.Names(format))
             {
                 note.Versions.Add((format.Name, row.Upgrades));
             }
@@ -45,11 +45,13 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
     public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
     {
         // Without a note the format is unknown, and an upgrade could convert the answer a second time.
-        var upgraded = note is null ? stored : Upgraded(stored, note, what);
+        List<RowFormat> converted = [];
+        var upgraded = note is null ? stored : Upgraded(stored, note, what, converted);
+        var hasUncheckedDefaults = converted.Exists(format => !AnswerFormats.IsChecked(format, note!, work.Rows));
         var node = RowText.Parse(upgraded);
         foreach (var each in _own.Layout.ObjectsIn(node))
         {
-            RefuseUndeclaredChange(each, note, what);
+            RefuseUndeclaredChange(each, note, what, hasUncheckedDefaults);
             foreach (var name in each.Layout.Shape.IsOpen ? [] : each.UnknownNames)
             {
                 each.Members.Remove(name);
@@ -71,32 +73,38 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         return (_json.Read(bytes, type, what, IAnswers.Remedy), areNamesProven ? null : EnumsOf(stored));
     }
 
-    private byte[] Upgraded(byte[] stored, AnswerNote note, string what)
+    /// <summary>It adds the formats whose upgrades and defaults it has applied to a list.</summary>
+    private byte[] Upgraded(byte[] stored, AnswerNote note, string what, List<RowFormat> converted)
     {
-        _formats.RefuseNewer(note.Versions, what);
-        var unused = note.Versions.ToList();
-        var upgraded = _formats.Convert(stored, note.Versions, Upgrade);
-        var missed = Array.Find(
-            work.Schema.Formats, own => unused.Exists(kept => kept.Format == own.Name && kept.Version < own.Version));
+        _formats.RefuseUnknown(stored, note, what);
+        var upgraded = _formats.Convert(stored, note, Upgrade);
+        var missed = work.Schema.Formats.Where(note.Names).Concat(_formats.WrittenFormatsOf(upgraded, note))
+            .FirstOrDefault(format => !converted.Contains(format) && note.VersionOf(format) < format.Version);
         return missed is null ? upgraded : throw Refusal(what, $"a part of it lacks the upgrades of {missed.Name}");
 
         JsonNode? Upgrade(RowFormat format, JsonNode part)
         {
-            var kept = note.Versions.Find(each => each.Format == format.Name);
-            unused.Remove(kept);
-            return _codec.Upgraded(what, part.DeepClone(), kept.Version, format);
+            if (!converted.Contains(format))
+            {
+                converted.Add(format);
+            }
+            return _codec.Upgraded(what, part.DeepClone(), note.VersionOf(format), format);
         }
     }
 
     /// <summary>No catalog has checked the other types. After a rename, a default would replace the value.</summary>
-    private void RefuseUndeclaredChange(LaidObject stored, AnswerNote? note, string what)
+    /// <remarks>A later declaration has added its defaults already. Only the note then shows what was absent.</remarks>
+    private void RefuseUndeclaredChange(LaidObject stored, AnswerNote? note, string what, bool hasUncheckedDefaults)
     {
         var path = stored.Layout.Shape.Path;
-        if (Array.Find(stored.Layout.Properties, each => !stored.Members.ContainsKey(each.Name)) is { } absent
+        if (Array.Find(stored.Layout.Properties, IsAbsent) is { } absent
             && stored.UnknownNames.Find(IsData) is { } unknown)
         {
             throw Refusal(what, $"it has {unknown} and lacks {absent.Name}");
         }
+
+        bool IsAbsent(Layout property) =>
+            !stored.Members.ContainsKey(property.Name) || (hasUncheckedDefaults && !note!.Has(property.Shape.Path));
 
         bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
     }

@@ -11,10 +11,10 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
     public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
     {
         var own = _json.Inferred.Verified(answer, _json.Write(answer, type), type);
-        var written = _formats.Convert(own, [], (format, part) =>
+        var written = _formats.Convert(own, null, (format, part) =>
         {
             var version = format.WrittenVersionIn(work.Rows);
-            if (version > 0 && !note.Versions.Contains((format.Name, version)))
+            if ((version > 0 || format.Table == RowKey.Answers) && !note.Names(format))
             {
                 note.Versions.Add((format.Name, version));
             }
@@ -31,7 +31,7 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
     public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
     {
         // Without a note the format is unknown, and an upgrade could convert the answer a second time.
-        var json = note is null ? stored : Upgraded(stored, note.Versions, what);
+        var json = note is null ? stored : Upgraded(stored, note, what);
         var writers = note is null ? null : new Writers(note);
         var (answer, enums, _) = _json.Inferred.Read(new(json, 0), type, [], what, IAnswers.Remedy, writers);
         if (note is not null)
@@ -50,13 +50,12 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
             RowText.BytesOf(part), format.Type);
 
     /// <summary>The answer in the own formats; the same array if it has them.</summary>
-    private byte[] Upgraded(byte[] stored, List<(string Format, uint Version)> versions, string what)
+    private byte[] Upgraded(byte[] stored, AnswerNote note, string what)
     {
-        _formats.RefuseNewer(versions, what);
-        return _formats.Convert(stored, versions, (format, part) =>
-            versions.Find(kept => kept.Format == format.Name).Version is var from && from < format.Version
-                ? format.Upgrade(part.DeepClone(), from)
-                : null);
+        _formats.RefuseUnknown(stored, note, what);
+        return _formats.Convert(stored, note, (format, part) => note.VersionOf(format) < format.Version
+            ? format.Upgrade(part.DeepClone(), note.VersionOf(format))
+            : null);
     }
 
     private sealed class Writers(AnswerNote note) : IWriters
