@@ -97,7 +97,7 @@ public sealed partial class AnswerEnumTests
         return attempt.Error is { } error ? throw error : (T)attempt.Answer!;
     }
 
-    /// <summary>Leaves the note that the release 0.4.0 writes.</summary>
+    /// <summary>Leaves the note that the release 0.4.0 writes. It ends before the number of objects.</summary>
     private void RemoveNames()
     {
         var key = new RowKey(RowKey.Answers, "id");
@@ -105,7 +105,8 @@ public sealed partial class AnswerEnumTests
         var start = Array.IndexOf(row.Json, (byte)0, sizeof(uint)) + 1;
         var note = AnswerNote.Read(row.Json.AsMemory(start));
         note.Enums.Clear();
-        var released = new Row([.. row.Json[..start], .. note.ToBytes()], row.Upgrades);
+        Assert.Empty(note.Objects!);
+        var released = new Row([.. row.Json[..start], .. note.ToBytes()[..^1]], row.Upgrades);
         Assert.True(_replica.TryCommit(new(1, 0) { Writes = { (key, released) } }));
     }
 

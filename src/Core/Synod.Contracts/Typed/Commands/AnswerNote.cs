@@ -25,6 +25,9 @@ internal sealed record AnswerNote(
     /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
 
+    /// <summary>Checksums of the command's dictionaries and optional objects. A note of 0.4.0 lacks them.</summary>
+    public (uint Path, uint Value)[]? Objects { get; private set; }
+
     /// <summary>The checksums of <see cref="AnswerEnums"/>. A note of 0.4.0 lacks them.</summary>
     public List<(uint Value, uint Name)> Enums { get; } = [];
 
@@ -34,10 +37,11 @@ internal sealed record AnswerNote(
 
     public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
         s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
-        json.Shapes.OutlineChecksumOf(command), [.. ValuesIn(bytes), .. ObjectsIn(bytes, command, json)],
+        json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes),
         [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], [])
     {
         CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsData select ChecksumOf(value.Path)],
+        Objects = [.. ObjectsIn(bytes, command, json)],
     };
 
     public static AnswerNote Read(ReadOnlyMemory<byte> bytes)
@@ -61,6 +65,12 @@ internal sealed record AnswerNote(
         for (var i = 0; i < note.CalculatedPaths?.Length; i++)
         {
             note.CalculatedPaths[i] = reader.U32();
+        }
+        note.Objects = reader.IsAtEnd ? null : new (uint, uint)[reader.U8()];
+        for (var i = 0; i < note.Objects?.Length; i++)
+        {
+            note.Objects[i].Path = reader.U32();
+            note.Objects[i].Value = reader.U32();
         }
         while (reader is { IsAtEnd: false, IsBad: false })
         {
@@ -95,6 +105,15 @@ internal sealed record AnswerNote(
             into.U32((uint)calculated.Length);
             Array.ForEach(calculated, into.U32);
         }
+        if (Objects is { } objects)
+        {
+            into.U8((byte)objects.Length);
+            foreach (var (path, value) in objects)
+            {
+                into.U32(path);
+                into.U32(value);
+            }
+        }
         foreach (var (value, name) in Enums)
         {
             into.U32(value);
@@ -125,8 +144,12 @@ internal sealed record AnswerNote(
         {
             return false;
         }
+        if (Objects?.Any(kept => now.Objects!.Any(each => each.Path == kept.Path && each != kept)) == true)
+        {
+            return false;
+        }
         var (own, others) = (Values.Except(now.Values).ToList(), now.Values.Except(Values).ToList());
-        if (mayConvert && ClassName == now.ClassName)
+        if (mayConvert && Objects is not null && ClassName == now.ClassName)
         {
             return !own.Exists(each => others.Exists(other => other.Path == each.Path));
         }
@@ -142,11 +165,11 @@ internal sealed record AnswerNote(
 
     /// <summary>
     /// The keys of a dictionary and the presence of an object are values too. Otherwise a difference in them would look
-    /// like a converted property, which the contract allows.
+    /// like an added, renamed or converted property.
     /// </summary>
     private static IEnumerable<(uint Path, uint Value)> ObjectsIn(byte[] bytes, Type command, StateJson json)
     {
-        var places = (json.HasContract ? json.Shapes.Of(command) : []).Skip(1)
+        var places = json.Shapes.Of(command).Skip(1).Where(static each => each.IsData)
             .Where(static each => each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false });
         JsonNode? root = null;
         foreach (var place in places.Take(ItemsMax))
