@@ -117,6 +117,39 @@ public sealed partial class ConversionTests
     }
 
     [Fact]
+    public void A_conversion_damages_no_repair_of_an_unreadable_row()
+    {
+        var replica = new Replica(members: 2);
+        replica.Deploy(_first, 0, 1);
+        var second = replica.Deploy(Version<Ledger<Entry<int>>>(Truncating), 0);
+        replica.Store(_first, new Entry<int>(199));
+
+        Assert.Matches("Cents is 299, and comes back as 200", Repair("""{"Cents":299}"""u8.ToArray())?.Message);
+        Assert.Null(Repair("""{"Cents":300}"""u8.ToArray()));
+        Assert.Equal(new Entry<int>(300), replica.Load(_first));
+
+        Exception? Repair(byte[] json) => replica.Execute(second, new Upkeep.Step(
+            "edit", work => GivenRow.Of(new(new("entries", "a"), json, 0), second, work).Store(isEdit: true))).Error;
+    }
+
+    [Fact]
+    public void A_conversion_from_before_the_contract_is_tried_so_that_each_export_can_be_imported()
+    {
+        var replica = new Replica(members: 1);
+        var key = new RowKey("entries", "a");
+        replica.Store(Version<OlderLedger<Entry<int>>>(), new Entry<int>(199));
+        replica.Deploy(Version<OlderLedger<Entry<int>>>(Truncating), 0);
+
+        Assert.Matches("RowUpgrade.Lossy", replica.Start(0, Version<Ledger<Entry<int>>>(Truncating)));
+
+        var moved = replica.Deploy(Version<Ledger<Entry<int>>>(RowUpgrade.Lossy(Truncating)), 0);
+        var fresh = new Replica(members: 1);
+        fresh.Deploy(moved, 0);
+        fresh.Execute(moved, new ImportWork(new StoredExport(replica.Rows).Of(key, replica.Rows.Find(key)!)));
+        Assert.Equal(new Entry<int>(1), fresh.Load(moved));
+    }
+
+    [Fact]
     public void A_conversion_damages_no_kept_answer()
     {
         var first = new TestState<Till<int>>();

@@ -20,7 +20,7 @@ internal sealed class RowTrial
 
     private string? FindProblem(UnitOfWork work, Rows rows, bool isNew)
     {
-        var codec = new ContractCodec(rows, work.Json) { BeforeAdmission = work.Rows };
+        var codec = new ContractCodec(rows, work.Json) { IsTrial = true };
         RowKey tried = default;
         try
         {

@@ -12,7 +12,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Shape">The checksum of its shape.</param>
 /// <param name="Values">Checksums of the paths and values in it. The values themselves could be secret.</param>
 /// <param name="AnswerPaths">Checksums of the paths in the shape of the answer.</param>
-/// <param name="Versions">The formats in the answer. Without the contract, tables in their first one are omitted.</param>
+/// <param name="Versions">The formats in the answer. Without the contract, it omits tables at version 0.</param>
 internal sealed record AnswerNote(
     string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
     List<(string Format, uint Version)> Versions)

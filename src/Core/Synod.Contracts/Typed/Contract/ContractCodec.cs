@@ -11,8 +11,8 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
     /// <summary>A range reads many rows of one table. Any thread may replace it.</summary>
     private TableRules? _last;
 
-    /// <summary>For an admission: the state before it, in which the new upgrades are not yet agreed.</summary>
-    public Rows? BeforeAdmission { get; init; }
+    /// <summary>Whether it serves an admission, which checks all conversions of a row as its import would.</summary>
+    public bool IsTrial { get; init; }
 
     /// <exception cref="StateFormatException">The cluster has not recorded this version of the table.</exception>
     public TableRules RulesOf(RowFormat format)
@@ -43,7 +43,7 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         {
             return row.Json;
         }
-        var tried = BeforeAdmission is { } before ? format.WrittenVersionIn(before) : rules.Written;
+        var tried = IsTrial ? 0 : rules.Written;
         var bytes = RowText.BytesOf(
             Upgraded(key, RowText.Parse(row.Json), row.Upgrades, format, keepsRemoved: true, tried));
         return rules.Own.Layout.FirstMismatchIn(bytes) is { } mismatch ? throw Unreadable(key, mismatch) : bytes;

@@ -82,7 +82,7 @@ internal sealed class TableRules
     /// <param name="value">It may be changed.</param>
     /// <param name="from">Its format.</param>
     /// <param name="upgrades">Those up to the wanted format.</param>
-    /// <param name="newSince">The conversions of this deployment begin here. By default, they are pending.</param>
+    /// <param name="newSince">The first conversion to check. By default, it is the first pending one.</param>
     public JsonNode? Upgrade(JsonNode? value, uint from, Func<JsonNode, JsonNode>[] upgrades, uint? newSince = null)
     {
         for (var version = from; version < upgrades.Length; version++)

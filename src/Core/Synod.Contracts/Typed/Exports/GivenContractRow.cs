@@ -36,10 +36,12 @@ internal sealed class GivenContractRow(ExportedRow line, RowFormat format, Typed
     private JsonNode Upgraded(bool mustBeWhole)
     {
         var value = Parse(Rules.Own.Values);
+        // It also checks the conversions. A value that must be whole cannot use its result, which has defaults.
+        var completed = Codec.Upgraded(Line.Key, value.DeepClone(), Version, Format, keepsRemoved: true)!;
         value = mustBeWhole
             ? Format.UpgradesIn(Work.Rows).Skip((int)Version)
                 .Aggregate(value, static (each, upgrade) => RowText.Reparsed(upgrade(each))!)
-            : Codec.Upgraded(Line.Key, value, Version, Format, keepsRemoved: true)!;
+            : completed;
         RequireSameNames(StoredEnum.AllOf(JsonPlace.AllOf(value, ContractOfRow), _ => Version).Where(IsUnconverted));
         foreach (var each in Rules.Recorded.ObjectsIn(value))
         {

@@ -57,7 +57,7 @@ public static class RowUpgrade
     }
 
     /// <summary>
-    /// Allows a conversion to lose data on purpose. Otherwise a <see cref="ContractState"/> refuses a new conversion
+    /// Allows a conversion to lose data on purpose. Otherwise a <see cref="ContractState"/> refuses a conversion
     /// whose way back does not give the stored value.
     /// </summary>
     /// <param name="conversion">The result of <see cref="Convert"/> or <see cref="TwoWay"/>.</param>
