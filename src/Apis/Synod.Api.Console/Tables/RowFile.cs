@@ -28,8 +28,13 @@ internal static class RowFile
             var row = Parse(text, number);
             var format = (row.State, row.FormatName, row.Format);
             var before = described.GetValueOrDefault(format);
-            row = row with { Enums = row.Enums ?? before?.Enums, Calculated = row.Calculated ?? before?.Calculated };
-            if (row is not { Enums: null, Calculated: null })
+            row = row with
+            {
+                Enums = row.Enums ?? before?.Enums,
+                Calculated = row.Calculated ?? before?.Calculated,
+                Upgrades = row.Upgrades ?? before?.Upgrades,
+            };
+            if (row is not { Enums: null, Calculated: null, Upgrades: null })
             {
                 described[format] = row;
             }

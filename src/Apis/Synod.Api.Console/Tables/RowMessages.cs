@@ -25,6 +25,9 @@ internal sealed record RowLine(string State, string Table, string Key)
     /// <summary>See <see cref="ExportedRow.Calculated"/>. They hold for all lines of the same format.</summary>
     public string[]? Calculated { get; init; }
 
+    /// <summary>See <see cref="ExportedRow.Upgrades"/>. They hold for all lines of the same format.</summary>
+    public OrderedDictionary<string, int>? Upgrades { get; init; }
+
     /// <inheritdoc cref="ExportedRow.Unknown"/>
     public string[]? Unknown { get; init; }
 
@@ -39,6 +42,7 @@ internal sealed record RowLine(string State, string Table, string Key)
         {
             Enums = Enums,
             Calculated = Calculated,
+            Upgrades = Upgrades,
             Unknown = Unknown,
         };
 }

@@ -51,6 +51,7 @@ internal sealed class StoredRows(string state, Rows rows, TypedStateMachine mach
             {
                 Enums = shown.Enums == before?.Enums ? null : shown.Enums ?? [],
                 Calculated = shown.Calculated == before?.Calculated ? null : shown.Calculated ?? [],
+                Upgrades = shown.Upgrades == before?.Upgrades ? null : shown.Upgrades ?? [],
             };
         }
     }

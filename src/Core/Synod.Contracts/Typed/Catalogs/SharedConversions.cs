@@ -34,6 +34,26 @@ internal sealed class SharedConversions
         _unchanged.AddRange(PlacesIn(table, unchanged));
     }
 
+    /// <summary>Adds a table of an importing version. The catalog of the exported format is unknown.</summary>
+    /// <param name="table">The table in that version.</param>
+    /// <param name="exported">The number of its upgrades in the exporting version.</param>
+    /// <param name="isExported">Whether the imported row has a value that the exporting version knew.</param>
+    public void Add(TableShape table, int exported, Predicate<ValueShape> isExported)
+    {
+        foreach (var value in table.Values.Where(static each => each.Source is not null))
+        {
+            var history = PlaceHistory.Of(value.Path, table.Upgrades.Skip(exported));
+            if (history.IsTarget)
+            {
+                _converted.Add((table.Name, value));
+            }
+            else if (history.Conversions == 0 && isExported(value))
+            {
+                _unchanged.Add((table.Name, value));
+            }
+        }
+    }
+
     private static IEnumerable<(string, ValueShape)> PlacesIn(TableShape table, ValueShape[] recorded) =>
         from own in table.Values
         join value in recorded on own.Path equals value.Path

@@ -15,6 +15,12 @@ internal sealed record ExportedRow(RowKey Key, byte[] Json, uint? Format = null)
     /// <summary>The names of the numbers of enums, by path.</summary>
     public OrderedDictionary<string, OrderedDictionary<string, string>>? Enums { get; init; }
 
+    /// <summary>
+    /// With the contract, the number of upgrades of each table in the exporting version. The formats of the rows do not
+    /// show that: a backup has rows from before a conversion, beside a table from after it.
+    /// </summary>
+    public OrderedDictionary<string, int>? Upgrades { get; init; }
+
     /// <summary>Why the application cannot read the row. The value is then the stored one.</summary>
     public string? Problem { get; init; }
 
@@ -34,6 +40,11 @@ internal sealed record ExportedRow(RowKey Key, byte[] Json, uint? Format = null)
         }
         return enums.Count > 0 ? enums : null;
     }
+
+    public static OrderedDictionary<string, int>? UpgradesIn(TableShape[]? version) =>
+        version is [{ HasContract: true }, ..]
+            ? new(version.Select(static table => KeyValuePair.Create(table.Name, table.Version)))
+            : null;
 
     public static string[]? CalculationsIn(IEnumerable<ValueShape> values) => ListOf(
         from value in values

@@ -38,6 +38,7 @@ internal sealed class GivenContractRow(ExportedRow line, RowFormat format, Typed
         var value = Parse(Rules.Own.Values);
         // It also checks the conversions. A value that must be whole cannot use its result, which has defaults.
         var completed = Codec.Upgraded(Line.Key, value.DeepClone(), Version, Format, keepsRemoved: true)!;
+        RequireSharedConversions(value, completed);
         value = mustBeWhole
             ? Format.UpgradesIn(Work.Rows).Skip((int)Version)
                 .Aggregate(value, static (each, upgrade) => RowText.Reparsed(upgrade(each))!)
@@ -55,6 +56,37 @@ internal sealed class GivenContractRow(ExportedRow line, RowFormat format, Typed
             }
         }
         return Spelling.Normalize(value, ContractOfRow);
+    }
+
+    /// <summary>The admission on an empty cluster cannot know which conversions are newer than the export.</summary>
+    private void RequireSharedConversions(JsonNode given, JsonNode upgraded)
+    {
+        var tables = Work.Schema.Tables;
+        if (Line.Upgrades is not { } exported
+            || !Array.Exists(tables, table => table.Version > exported.GetValueOrDefault(table.Name, table.Version)))
+        {
+            return;
+        }
+        var conversions = new SharedConversions();
+        foreach (var table in tables.Where(each => exported.ContainsKey(each.Name)))
+        {
+            conversions.Add(table, exported[table.Name], value => table.Name == Format.Name && IsExported(value));
+        }
+        if (conversions.Problems.FirstOrDefault() is { } problem)
+        {
+            throw new StateFormatException(problem);
+        }
+
+        // A property from after the conversion has the new unit. The line lacks it, or lists it as unknown.
+        bool IsExported(ValueShape value)
+        {
+            var (path, functions, _) = PlaceHistory.Of(value.Path, Upgrades);
+            if (path is null || Line.Unknown?.Any(unknown => RowPath.Match(path, unknown) is not null) == true)
+            {
+                return false;
+            }
+            return (functions > 0 ? RowPath.Find(upgraded, value.Path) : RowPath.Find(given, path)).Count > 0;
+        }
     }
 
     private bool IsUnconverted(StoredEnum value)

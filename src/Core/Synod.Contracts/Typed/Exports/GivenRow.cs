@@ -79,7 +79,7 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
     protected JsonNode Parse(ValueShape[] own)
     {
         var value = RowText.Parse(line.Json) ?? throw new StateFormatException("A row cannot be null.");
-        if (Version < format.Version)
+        if (Version < format.Version || line.Upgrades is not null)
         {
             Spelling.MoveToFront(value, [.. own.Select(static each => each.Discriminator).OfType<string>()]);
         }

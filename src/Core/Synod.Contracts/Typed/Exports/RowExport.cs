@@ -68,6 +68,7 @@ internal sealed class RowExport(TypedStateMachine machine, Rows rows)
                 // The cluster also has the enums of the unknown properties.
                 Enums = ExportedRow.EnumsIn([.. _stored.EnumsOf(format.Name, format.Version), .. values]),
                 Calculated = hasContract ? null : ExportedRow.CalculationsIn(values),
+                Upgrades = ExportedRow.UpgradesIn(machine.Schema.Tables),
             };
             _blanks.Add(format.Name, blank);
         }

@@ -79,6 +79,12 @@ internal sealed class StoredExport(Rows rows)
         return running.Find(path) is null;
     }
 
+    /// <summary>A rollback can still withdraw the upgrades of the newer versions.</summary>
+    private TableShape[]? OldestVersionWith(string name) => InstanceShape.AllIn(rows)
+        .Select(static each => each.Shape.Admitted ?? [])
+        .Where(tables => Array.Exists(tables, table => table.Name == name && table.HasContract))
+        .MinBy(static tables => tables.Sum(static table => table.Version));
+
     private Format FormatOf(RowKey key, uint version)
     {
         var name = key.Table == RowKey.Cells ? $"{key.Table}/{key.Key}" : key.Table;
@@ -106,6 +112,7 @@ internal sealed class StoredExport(Rows rows)
         {
             Enums = ExportedRow.EnumsIn([.. EnumsOf(name, (uint)version), .. recorded]),
             Calculated = ExportedRow.CalculationsIn(values),
+            Upgrades = ExportedRow.UpgradesIn(OldestVersionWith(name)),
         };
         var since = recorded is [] ? shapes.Min(static each => (ulong?)each.Stamp) ?? ulong.MaxValue : 0;
         return new(new Layout(values), [.. lacked], blank, since);

@@ -1,0 +1,127 @@
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Synod.Contracts.Typed;
+
+namespace Synod.Contracts.Tests.Typed;
+
+/// <summary>A conversion from kilometres to metres keeps the type, so only the shared class shows a gap.</summary>
+public sealed partial class SharedClassTests
+{
+    private static readonly Func<JsonNode, JsonNode> Metres = Scaling("Trip.Distance");
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void An_import_demands_a_conversion_in_all_tables_of_its_class(bool isOfBackup)
+    {
+        var first = new TestState<Kilometres>();
+        first.Execute(new Store("archive", 7));
+        var export = isOfBackup ? ExportOfBackup(first.Rows) : first.Export();
+
+        var refusal = Assert.Throws<StateFormatException>(() => Imported<Forgetful>(export));
+
+        Assert.Matches("archive: Trip.Distance has no conversion, but claims converts the same Trip", refusal.Message);
+        Assert.Equal(7, Imported<Kilometres>(export).Archive["a"].Trip.Distance);
+        Assert.Equal(7000, Imported<Complete>(export).Archive["a"].Trip.Distance);
+    }
+
+    [Fact]
+    public void A_table_from_after_a_conversion_is_imported_beside_older_rows()
+    {
+        var first = new TestState<OnlyClaims>();
+        first.Execute(new Store("claims", 7));
+        var second = first.StartBeside<Forgetful>();
+        second.Execute(new Store("archive", 7000));
+        var duringDeployment = first.Export();
+        second.StopOthers();
+
+        Assert.All([duringDeployment, second.Export(), ExportOfBackup(second.Rows)], static export =>
+        {
+            var state = Imported<Forgetful>(export);
+            Assert.Equal(7000, state.Claims["a"].Trip.Distance);
+            Assert.Equal(7000, state.Archive["a"].Trip.Distance);
+        });
+    }
+
+    [Fact]
+    public void A_property_from_after_a_conversion_needs_none_in_an_import()
+    {
+        var first = new TestState<OnlyClaims>();
+        first.Execute(new Store("claims", 7));
+        var before = first.Export();
+        first.StartBeside<WithReturns>().Execute(new Return(500));
+
+        Assert.Equal(new(new(7000)), Imported<WithReturns>(before).Claims["a"]);
+        Assert.Equal(new(new(7000), new(500)), Imported<WithReturns>(first.Export()).Claims["a"]);
+    }
+
+    private static Func<JsonNode, JsonNode> Scaling(string path) =>
+        RowUpgrade.Convert(path, static old => (long)old! * 1000, static now => (long)now! / 1000);
+
+    private static List<ExportedRow> ExportOfBackup(Rows rows) => [.. new RowExport(new UntypedState(), rows).All()];
+
+    private static T Imported<T>(List<ExportedRow> export)
+        where T : TypedStateMachine, new()
+    {
+        var fresh = new TestState<T>();
+        export.ForEach(fresh.Import);
+        return fresh.State;
+    }
+
+    private class OnlyClaims() : ContractState(TripJson.Default)
+    {
+        public Table<Claim> Claims => Table<Claim>("claims", OfClaims);
+
+        protected virtual Func<JsonNode, JsonNode>[] OfClaims => [];
+    }
+
+    private class Kilometres : OnlyClaims
+    {
+        public Table<Claim> Archive => Table<Claim>("archive", OfArchive);
+
+        protected virtual Func<JsonNode, JsonNode>[] OfArchive => [];
+    }
+
+    private class Forgetful : Kilometres
+    {
+        protected override Func<JsonNode, JsonNode>[] OfClaims => [Metres];
+    }
+
+    private class Complete : Forgetful
+    {
+        protected override Func<JsonNode, JsonNode>[] OfArchive => [Metres];
+    }
+
+    private sealed class WithReturns() : ContractState(TripJson.Default)
+    {
+        public Table<RoundClaim> Claims => Table<RoundClaim>("claims", Metres);
+    }
+
+    private sealed record Trip(long Distance) : OpenRecord;
+
+    private sealed record Claim(Trip Trip) : OpenRecord;
+
+    private sealed record RoundClaim(Trip Trip, Trip? Back = null) : OpenRecord;
+
+    private sealed record Store(string Table, long Distance) : ICommand<OnlyClaims, Trip>
+    {
+        public Trip Apply(OnlyClaims state)
+        {
+            var table = Table == "claims" ? state.Claims : ((Kilometres)state).Archive;
+            table["a"] = new(new(Distance));
+            return table["a"].Trip;
+        }
+    }
+
+    private sealed record Return(long Distance) : ICommand<WithReturns, bool>
+    {
+        public bool Apply(WithReturns state)
+        {
+            state.Claims["a"] = state.Claims["a"] with { Back = new(Distance) };
+            return true;
+        }
+    }
+
+    [JsonSerializable(typeof(Claim)), JsonSerializable(typeof(RoundClaim))]
+    [JsonSerializable(typeof(Store)), JsonSerializable(typeof(Return))]
+    private sealed partial class TripJson : JsonSerializerContext;
+}
