@@ -37,6 +37,14 @@ internal sealed class StateSchema
                select new DeclaredIndex(each.Format, each.Index!.Value.Kind, each.Index.Value.Properties, view.Json),
         ];
         Tables = Array.ConvertAll(Formats, format => ShapeOf(format, view.Json));
+        Conversions = (
+            from table in Tables
+            from value in table.Values
+            where value.Source is not null
+            let count = PlaceHistory.Of(value.Path, table.Upgrades).Conversions
+            where count > 0
+            select (value.Source, Conversion: (table.Name, count)))
+            .ToLookup(static each => each.Source, static each => each.Conversion);
     }
 
     public RowFormat[] Formats { get; }
@@ -47,6 +55,9 @@ internal sealed class StateSchema
     public TableShape[] Tables { get; }
 
     public DeclaredIndex[] Indexes { get; }
+
+    /// <summary>By <see cref="ValueShape.Source"/>, the tables that have converted it, and how often.</summary>
+    public ILookup<(Type Owner, string? Name)?, (string Table, int Count)> Conversions { get; }
 
     /// <exception cref="StateFormatException">No property declares it.</exception>
     public DeclaredIndex IndexOf(string table, IndexKind kind, string[] properties) =>

@@ -104,7 +104,7 @@ public sealed partial class AnswerEnumTests
         var row = _replica.Rows.Find(key)!;
         var start = Array.IndexOf(row.Json, (byte)0, sizeof(uint)) + 1;
         var note = AnswerNote.Read(row.Json.AsMemory(start));
-        note.Enums.Clear();
+        note.Meanings.Clear();
         Assert.Empty(note.Objects!);
         var released = new Row([.. row.Json[..start], .. note.ToBytes()[..^1]], row.Upgrades);
         Assert.True(_replica.TryCommit(new(1, 0) { Writes = { (key, released) } }));

@@ -54,6 +54,42 @@ public sealed partial class SharedClassTests
         Assert.Equal(new(new(7000), new(500)), Imported<WithReturns>(first.Export()).Claims["a"]);
     }
 
+    [Fact]
+    public void An_undeclared_answer_is_refused_across_a_conversion_of_its_class()
+    {
+        var first = new TestState<Kilometres>();
+        first.Execute(new Store("claims", 7), "old");
+        var second = first.StartBeside<Complete>();
+        second.Execute(new Store("claims", 7000), "new");
+
+        Assert.Throws<StateFormatException>(() => first.Execute(new Store("claims", 7000), "new"));
+        second.StopOthers();
+        var refusal = Assert.Throws<StateFormatException>(() => second.Execute(new Store("claims", 7), "old"));
+        Assert.Matches("Trip.Distance.*UpgradeAnswers", refusal.Message);
+        Assert.Equal(new(7000), second.Execute(new Store("claims", 7000), "new"));
+    }
+
+    [Fact]
+    public void A_late_declaration_converts_only_the_answers_from_before_the_conversion()
+    {
+        var first = new TestState<Kilometres>();
+        first.Execute(new Store("claims", 7), "old");
+        first.StartBeside<Complete>().Execute(new Store("claims", 7000), "new");
+        var third = first.StartBeside<Declaring>();
+
+        Assert.Equal(new(7000), third.Execute(new Store("claims", 7), "old"));
+        Assert.Throws<StateFormatException>(() => third.Execute(new Store("claims", 7000), "new"));
+    }
+
+    [Fact]
+    public void An_undeclared_answer_survives_a_new_table_with_the_same_conversion()
+    {
+        var first = new TestState<ClaimsInMetres>();
+        first.Execute(new Store("claims", 7000), "id");
+
+        Assert.Equal(new(7000), first.StartBeside<Complete>().Execute(new Store("claims", 7000), "id"));
+    }
+
     private static Func<JsonNode, JsonNode> Scaling(string path) =>
         RowUpgrade.Convert(path, static old => (long)old! * 1000, static now => (long)now! / 1000);
 
@@ -89,6 +125,16 @@ public sealed partial class SharedClassTests
     private class Complete : Forgetful
     {
         protected override Func<JsonNode, JsonNode>[] OfArchive => [Metres];
+    }
+
+    private sealed class Declaring : Complete
+    {
+        public AnswerUpgrades Trips => UpgradeAnswers<Trip>("trips", Scaling("Distance"));
+    }
+
+    private sealed class ClaimsInMetres : OnlyClaims
+    {
+        protected override Func<JsonNode, JsonNode>[] OfClaims => [Metres];
     }
 
     private sealed class WithReturns() : ContractState(TripJson.Default)

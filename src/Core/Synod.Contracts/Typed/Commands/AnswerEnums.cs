@@ -9,7 +9,7 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
 {
     /// <summary>The note must have its versions already.</summary>
     public void Record(byte[] answer) =>
-        note.Enums.AddRange(ValuesIn(answer, trustsCatalogs: false).SelectMany(NamesOf).Distinct());
+        note.Meanings.AddRange(ValuesIn(answer, trustsCatalogs: false).SelectMany(NamesOf).Distinct());
 
     /// <summary>The values that neither a catalog guards nor a conversion sets.</summary>
     public List<StoredEnum> UnguardedIn(byte[] answer) => ValuesIn(answer, work.Json.HasContract);
@@ -18,7 +18,7 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
     /// <exception cref="StateFormatException">A number had another name.</exception>
     public bool Check(byte[] answer, string what)
     {
-        var kept = note.Enums.ToLookup(static each => each.Value);
+        var kept = note.Meanings.ToLookup(static each => each.Value);
         var own = UnguardedIn(answer).SelectMany(NamesOf).ToLookup(static each => each.Value);
         if (own.Any(names => kept.Contains(names.Key) && !names.Intersect(kept[names.Key]).Any()))
         {
@@ -28,20 +28,20 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
         return own.All(names => kept.Contains(names.Key));
     }
 
+    public static uint ChecksumOf(FormattableString text) =>
+        Crc32C.Of(Encoding.UTF8.GetBytes(FormattableString.Invariant(text)));
+
     private static IEnumerable<(uint Value, uint Name)> NamesOf(StoredEnum value) =>
         from number in EnumMembers.Of(value.Type).PartsOf(value.Number)
         from name in EnumMembers.Of(value.Type).Names.GetValueOrDefault(number, [""])
         select (ChecksumOf($"{value.Path}={number}"), ChecksumOf($"{value.Path}={name}"));
-
-    private static uint ChecksumOf(FormattableString text) =>
-        Crc32C.Of(Encoding.UTF8.GetBytes(FormattableString.Invariant(text)));
 
     private static JsonNode WithoutConverted(JsonNode part, UpgradeShape function) => function.Converted is { } path
         ? RowUpgrade.Convert(path, static _ => null, static _ => null)(part)
         : new JsonObject();
 
     /// <summary>The path of a part without its subtype, because the paths of a row begin with that.</summary>
-    private static string StartOf(JsonPlace part) =>
+    public static string StartOf(JsonPlace part) =>
         part.Contract == part.Declared ? part.Path : RowPath.ParentOf(part.Path);
 
     /// <summary>The path before the renames that the kept answer lacks, so that all versions agree on it.</summary>

@@ -28,8 +28,10 @@ internal sealed record AnswerNote(
     /// <summary>Checksums of the command's dictionaries and optional objects. A note of 0.4.0 lacks them.</summary>
     public (uint Path, uint Value)[]? Objects { get; private set; }
 
-    /// <summary>The checksums of <see cref="AnswerEnums"/>. A note of 0.4.0 lacks them.</summary>
-    public List<(uint Value, uint Name)> Enums { get; } = [];
+    /// <summary>
+    /// The checksums of <see cref="AnswerEnums"/> and <see cref="AnswerUnits"/>. A note of 0.4.0 lacks them.
+    /// </summary>
+    public List<(uint Value, uint Name)> Meanings { get; } = [];
 
     public bool AreDescribed => CalculatedPaths is not null;
 
@@ -76,7 +78,7 @@ internal sealed record AnswerNote(
         {
             var value = reader.U32();
             var name = reader.U32();
-            note.Enums.Add((value, name));
+            note.Meanings.Add((value, name));
         }
         return note;
     }
@@ -114,7 +116,7 @@ internal sealed record AnswerNote(
                 into.U32(value);
             }
         }
-        foreach (var (value, name) in Enums)
+        foreach (var (value, name) in Meanings)
         {
             into.U32(value);
             into.U32(name);

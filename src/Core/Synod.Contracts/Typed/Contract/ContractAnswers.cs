@@ -38,6 +38,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         });
         var enums = new AnswerEnums(work, type, note);
         enums.Record(own);
+        new AnswerUnits(work, type, note).Record(own);
         // The own type does not have the names of an older format.
         return (written, isDowngraded && enums.UnguardedIn(own) is [] ? null : EnumsOf(written));
     }
@@ -63,6 +64,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         {
             throw Refusal(what, mismatch.ToString());
         }
+        RefuseOtherUnit(upgraded, note, what);
         if (note is null && EnumsOf(stored) is not [])
         {
             throw new StateFormatException(
@@ -107,6 +109,17 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
             !stored.Members.ContainsKey(property.Name) || (hasUncheckedDefaults && !note!.Has(property.Shape.Path));
 
         bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
+    }
+
+    private void RefuseOtherUnit(byte[] answer, AnswerNote? note, string what)
+    {
+        var changed = note is null ? null : new AnswerUnits(work, type, note).FirstChangedIn(answer);
+        if (changed is { Source: var (owner, name) })
+        {
+            throw new StateFormatException(
+                $"{type.Name} cannot be read from {what}: the two versions have different conversions for "
+                + $"{owner.Name}.{name}.{IAnswers.Remedy} Give it the conversions that the answer lacks.");
+        }
     }
 
     private List<StoredEnum> EnumsOf(byte[] json) => _json.Stored.EnumsOf(json, type, 0);
