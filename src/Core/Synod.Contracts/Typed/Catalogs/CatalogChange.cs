@@ -99,7 +99,7 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
                 + "have that upgrade.");
         }
         var indexed = (own.Indexed ?? []).Select(path => EarlierPath(path, own.Version, version + 1));
-        if (upgrade.Pattern != RowPath.Root && indexed.FirstOrDefault(upgrade.MayChangeValueAt) is { } changed)
+        if (indexed.FirstOrDefault(path => ChangesValueAt(path, version, before)) is { } changed)
         {
             Problems.Add(
                 $"{upgrade} changes the indexed value {RowPath.Shown(changed)}. Add that index in the next "
@@ -109,6 +109,21 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
         {
             CheckRemoval(version, before, after);
         }
+    }
+
+    /// <summary>A function for whole rows leaves most values alone. It must set those that break the rules.</summary>
+    private bool ChangesValueAt(string path, int version, ValueShape[] before)
+    {
+        var upgrade = own.Upgrades[version];
+        if (upgrade.Pattern != RowPath.Root)
+        {
+            return upgrade.MayChangeValueAt(path);
+        }
+        var after = own.Values.Select(each => each with { Path = EarlierPath(each.Path, own.Version, version + 1) });
+        return FormatRules.ProblemsOf(Around(before), Around(after), static _ => false).Any();
+
+        ValueShape[] Around(IEnumerable<ValueShape> values) =>
+            [.. values.Where(value => RowPath.Match(path, value.Path) is not null)];
     }
 
     /// <summary>The older members still read and write the property.</summary>
