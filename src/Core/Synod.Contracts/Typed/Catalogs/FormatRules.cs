@@ -9,10 +9,12 @@ internal static class FormatRules
     public static IEnumerable<string> ProblemsOf(ValueShape[] recorded, ValueShape[] own, Predicate<string> isConverted)
     {
         var changed = recorded.Join(own, PathOf, PathOf, ProblemOfChange);
-        var lost = Missing(recorded, own).Select(each => ProblemOfLoss(each.Value, each.Owner));
+        var missing = Missing(recorded, own).ToList();
+        var lost = missing.Select(static each => ProblemOfLoss(each.Value, each.Owner));
         var added = from each in Missing(own, recorded)
                     where each.Value.Type != ValueShape.Subtype && !isConverted(each.Value.Path)
-                    select ProblemOfAddition(each.Value, each.Owner);
+                    let siblings = missing.Where(other => other.Owner.Path == each.Owner.Path)
+                    select ProblemOfAddition(each.Value, each.Owner, siblings.Select(static other => other.Value));
         return changed.Concat(lost).Concat(added).OfType<string>();
     }
 
@@ -91,20 +93,24 @@ internal static class FormatRules
         var name = RowPath.Shown(lost.Path);
         return lost.Type == ValueShape.Subtype
             ? $"the subtype {name} is gone. Keep it, or declare {RowUpgrade.ConverterOf(owner.Path)}."
-            : $"{name} is recorded, but this version does not store it. Keep it, or declare "
-                + $"RowUpgrade.Remove(\"{name}\") or RowUpgrade.Rename(\"{name}\", ...).";
+            : $"{name} is recorded, but this version does not store it. If it has a new name, declare "
+                + $"RowUpgrade.Rename(\"{name}\", ...). Otherwise keep it, or discard its values with "
+                + $"RowUpgrade.Remove(\"{name}\").";
     }
 
-    private static string? ProblemOfAddition(ValueShape added, ValueShape owner)
+    private static string? ProblemOfAddition(ValueShape added, ValueShape owner, IEnumerable<ValueShape> lost)
     {
         var name = RowPath.Shown(added.Path);
+        var renames = lost.Where(old => old.Kind == added.Kind)
+            .Select(old => new UpgradeShape(From: RowPath.Shown(old.Path), To: name)).ToList();
+        var rename = renames is [] ? "" : $"If it is renamed, declare {string.Join(" or ", renames)}. Otherwise: ";
         if (!owner.IsOpen)
         {
-            return $"{name} is new in a closed value. Declare {RowUpgrade.ConverterOf(owner.Path)}. Or make its type "
-                + $"a record class that derives from {nameof(OpenRecord)}, and deploy that first.";
+            return $"{name} is new in a closed value. {rename}Declare {RowUpgrade.ConverterOf(owner.Path)}. Or make "
+                + $"its type a record class that derives from {nameof(OpenRecord)}, and deploy that first.";
         }
         return added.Default is not null ? null
-            : $"{name} is new and has no default. Make it nullable, give its parameter a default, or add "
+            : $"{name} is new and has no default. {rename}Make it nullable, give its parameter a default, or add "
                 + "[StoredDefault(...)].";
     }
 }

@@ -106,7 +106,8 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         $"{what} cannot be read, because {mismatch}. " + mismatch.Kind switch
         {
             MismatchKind.Absent => "Declare its [StoredDefault(...)].",
-            MismatchKind.Unknown => $"Keep the property, or declare RowUpgrade.Remove(\"{mismatch.ShownPath}\").",
+            MismatchKind.Unknown => "If it has a new name, declare RowUpgrade.Rename. Otherwise keep the property, or "
+                + $"declare RowUpgrade.Remove(\"{mismatch.ShownPath}\").",
             _ => "Use a version whose type has that value, correct it with that version, or declare "
                 + $"{RowUpgrade.ConverterOf(mismatch.Place.Path)}.",
         });

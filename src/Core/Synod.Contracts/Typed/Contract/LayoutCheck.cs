@@ -29,7 +29,7 @@ internal sealed record Mismatch(MismatchKind Kind, ValueShape Place, string Text
 /// <summary>Compares JSON with a <see cref="Layout"/>. Each read and write does that, so it allocates little.</summary>
 internal ref struct LayoutCheck(ReadOnlySpan<byte> json, bool allowsUnknown)
 {
-    private const int ShownBytesMax = 64;
+    private const int ShownLengthMax = 64;
 
     private Utf8JsonReader _reader = RowText.ReaderOf(json);
 
@@ -37,12 +37,12 @@ internal ref struct LayoutCheck(ReadOnlySpan<byte> json, bool allowsUnknown)
     {
         JsonTokenType.StartObject => "an object",
         JsonTokenType.StartArray => "a list",
-        JsonTokenType.String or JsonTokenType.PropertyName => $"\"{RawText}\"",
+        JsonTokenType.String or JsonTokenType.PropertyName => RowText.Shown(Shortened(_reader.GetString()!)),
         _ => RawText,
     };
 
     private readonly string RawText =>
-        Encoding.UTF8.GetString(_reader.ValueSpan[..Math.Min(_reader.ValueSpan.Length, ShownBytesMax)]);
+        Encoding.UTF8.GetString(_reader.ValueSpan[..Math.Min(_reader.ValueSpan.Length, ShownLengthMax)]);
 
     /// <summary>Reads from the first token of a value to its last one.</summary>
     public Mismatch? Check(Layout place)
@@ -66,6 +66,8 @@ internal ref struct LayoutCheck(ReadOnlySpan<byte> json, bool allowsUnknown)
         }
         return null;
     }
+
+    private static string Shortened(string text) => string.Concat(text.EnumerateRunes().Take(ShownLengthMax));
 
     private Mismatch? CheckItems(Layout collection)
     {

@@ -17,13 +17,11 @@ internal static class LostValue
             (JsonArray one, JsonArray other) when one.Count == other.Count =>
                 FirstOf(one.Zip(other, (item, same) => Between(item, same, path + RowPath.Items))),
             _ when JsonNode.DeepEquals(before, after) || IsSameTime(before, after) => null,
-            _ => $"{RowPath.Shown(path)} is {TextOf(before)}, and comes back as {TextOf(after)}",
+            _ => $"{RowPath.Shown(path)} is {RowText.Shown(before)}, and comes back as {RowText.Shown(after)}",
         };
 
     private static string? FirstOf(IEnumerable<string?> differences) => differences.OfType<string>().FirstOrDefault();
 
     private static bool IsSameTime(JsonNode? one, JsonNode? other) =>
         GivenValue.TimeWithOffsetIn(one) is { } time && time == GivenValue.TimeWithOffsetIn(other);
-
-    private static string TextOf(JsonNode? value) => value?.ToJsonString() ?? "null";
 }

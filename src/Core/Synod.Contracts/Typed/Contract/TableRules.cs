@@ -155,6 +155,6 @@ internal sealed class TableRules
         (json, rows.Of(RowKey.Instances), rows.Of(RowKey.Formats));
 
     private static StateFormatException NotRecorded(RowFormat format) => new(
-        $"The cluster has not recorded this version of {format.Name}. Declare each table and cell as a property of "
-        + "the state. If you have, the health check and the log say why the version is refused.");
+        "The cluster has not admitted this version of the state. The health check and the log say why. If the "
+        + $"instance is healthy, declare {format.Name} as a property of the state.");
 }

@@ -67,17 +67,17 @@ internal static class GivenValue
             (JsonObject one, JsonObject other) => DifferencesOfObjects(one, other, path),
             (JsonArray one, JsonArray other) when one.Count == other.Count => DifferencesOfArrays(one, other, path),
             _ when TimeWithOffsetIn(given) is { } time && time == TimeWithOffsetIn(written) => [],
-            _ => [$"{path} would be stored as {TextOf(written)}. Write that, if you mean it."],
+            _ => [$"{path} would be stored as {RowText.Shown(written)}. Write that, if you mean it."],
         };
 
     private static IEnumerable<string> DifferencesOfObjects(JsonObject given, JsonObject written, string path)
     {
         var changed = written.SelectMany(each => given.ContainsKey(each.Key)
             ? Differences(given[each.Key], each.Value, $"{path}.{each.Key}")
-            : [$"{path}.{each.Key} is missing, and would become {TextOf(each.Value)}. Write every property."]);
+            : [$"{path}.{each.Key} is missing, and would become {RowText.Shown(each.Value)}. Write every property."]);
         // A type can omit these values when it writes.
         var lost = from each in given
-                   where !written.ContainsKey(each.Key) && TextOf(each.Value) is not ("null" or "0" or "false")
+                   where !written.ContainsKey(each.Key) && RowText.Shown(each.Value) is not ("null" or "0" or "false")
                    select $"{path}.{each.Key} would not be stored. Remove it.";
         return changed.Concat(lost);
     }
@@ -89,9 +89,6 @@ internal static class GivenValue
             ? []
             : given.SelectMany((item, index) => Differences(item, written[index], $"{path}[{index}]"));
 
-        static IEnumerable<string> Sorted(JsonArray items) => items.Select(TextOf).Order(StringComparer.Ordinal);
+        static IEnumerable<string> Sorted(JsonArray items) => items.Select(RowText.Shown).Order(StringComparer.Ordinal);
     }
-
-    private static string TextOf(JsonNode? value) =>
-        value?.ToJsonString().Replace("\\u002B", "+", StringComparison.Ordinal) ?? "null";
 }

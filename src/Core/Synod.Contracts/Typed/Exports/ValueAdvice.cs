@@ -11,7 +11,7 @@ internal static class ValueAdvice
     public static string? For(JsonException error, JsonNode row, JsonTypeInfo contract) =>
         JsonPlace.AllOf(row, contract, static _ => true).Find(each => each.Node.GetPath() == error.Path) is { } place
         && FormOf(place.Contract) is { } form
-            ? $"{error.Path} cannot be {place.Node.ToJsonString()}. Write {form}."
+            ? $"{error.Path} cannot be {RowText.Shown(place.Node)}. Write {form}."
             : null;
 
     private static string? FormOf(JsonTypeInfo contract) => Type.GetTypeCode(contract.Type) switch

@@ -50,7 +50,12 @@ public static class RowUpgrade
     public static Func<JsonNode, JsonNode> Convert(
         string path, Func<JsonNode?, JsonNode?> upgrade, Func<JsonNode?, JsonNode?> downgrade)
     {
-        ArgumentException.ThrowIfNullOrEmpty(path);
+        ArgumentNullException.ThrowIfNull(path);
+        if (path.Length == 0)
+        {
+            throw new ArgumentException(
+                "The path must name a property. To convert a whole cell or row, use RowUpgrade.TwoWay.", nameof(path));
+        }
         ArgumentNullException.ThrowIfNull(upgrade);
         ArgumentNullException.ThrowIfNull(downgrade);
         return new PropertyConversion(path, upgrade, downgrade).Upgrade;
