@@ -15,8 +15,11 @@ public sealed partial class ConvertedIndexTests
     }
 
     [Fact]
-    public void An_index_on_another_value_needs_no_wait() =>
+    public void An_index_on_another_value_needs_no_wait()
+    {
         Assert.Empty(StateShape.Of<ByOthers>().ConflictsWith(StateShape.Of<Joined>()));
+        Assert.Empty(StateShape.Of<WithSubtypes>().ConflictsWith(StateShape.Of<Joined>()));
+    }
 
     [Fact]
     public void A_name_that_does_not_survive_the_way_back_waits_for_the_end_of_the_deployment()
@@ -66,6 +69,19 @@ public sealed partial class ConvertedIndexTests
         public TableIndex<Patient2> Index => Patients.Index(nameof(Patient2.Age), nameof(Patient2.Ward));
     }
 
+    private sealed class WithSubtypes() : ContractState(PatientJson.Default)
+    {
+        public Table<Person> Patients =>
+            Table<Person>("patients", RowUpgrade.TwoWay(static row => row, static row => row));
+
+        public TableIndex<Person> Index => Patients.Index(nameof(Person.Age));
+    }
+
+    [JsonDerivedType(typeof(Child), "child")]
+    private record Person(string Name, int Age) : OpenRecord;
+
+    private sealed record Child(string Name, int Age) : Person(Name, Age);
+
     private sealed record Patient1(string Name, int Age) : OpenRecord;
 
     private sealed record Patient2(string First, string Last, int Age, string? Ward = null) : OpenRecord;
@@ -80,5 +96,6 @@ public sealed partial class ConvertedIndexTests
     }
 
     [JsonSerializable(typeof(Patient1)), JsonSerializable(typeof(Patient2)), JsonSerializable(typeof(Admit))]
+    [JsonSerializable(typeof(Person))]
     private sealed partial class PatientJson : JsonSerializerContext;
 }

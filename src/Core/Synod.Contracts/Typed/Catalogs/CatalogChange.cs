@@ -119,11 +119,13 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
         {
             return upgrade.MayChangeValueAt(path);
         }
-        var after = own.Values.Select(each => each with { Path = EarlierPath(each.Path, own.Version, version + 1) });
-        return FormatRules.ProblemsOf(Around(before), Around(after), static _ => false).Any();
-
-        ValueShape[] Around(IEnumerable<ValueShape> values) =>
-            [.. values.Where(value => RowPath.Match(path, value.Path) is not null)];
+        var after = own.Values.Select(each => each with { Path = EarlierPath(each.Path, own.Version, version + 1) })
+            .Where(value => RowPath.Match(path, value.Path) is not null).ToArray();
+        // An object around the value can change without it, for example when it gets subtypes.
+        var recorded = from old in before
+                       join now in after on old.Path equals now.Path
+                       select old.Path == path ? old : now;
+        return FormatRules.ProblemsOf([.. recorded], after, static _ => false).Any();
     }
 
     /// <summary>The older members still read and write the property.</summary>
