@@ -12,7 +12,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Shape">The checksum of its shape.</param>
 /// <param name="Values">Checksums of the paths and values in it. The values themselves could be secret.</param>
 /// <param name="AnswerPaths">Checksums of the paths in the shape of the answer.</param>
-/// <param name="Versions">The versions above 0 of the formats in the answer.</param>
+/// <param name="Versions">The formats in the answer. Without the contract, it omits tables at version 0.</param>
 internal sealed record AnswerNote(
     string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
     List<(string Format, uint Version)> Versions)
@@ -25,8 +25,13 @@ internal sealed record AnswerNote(
     /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
 
-    /// <summary>The checksums of <see cref="AnswerEnums"/>. A note of 0.4.0 lacks them.</summary>
-    public List<(uint Value, uint Name)> Enums { get; } = [];
+    /// <summary>Checksums of the command's dictionaries and optional objects. A note of 0.4.0 lacks them.</summary>
+    public (uint Path, uint Value)[]? Objects { get; private set; }
+
+    /// <summary>
+    /// The checksums of <see cref="AnswerEnums"/> and <see cref="AnswerUnits"/>. A note of 0.4.0 lacks them.
+    /// </summary>
+    public List<(uint Value, uint Name)> Meanings { get; } = [];
 
     public bool AreDescribed => CalculatedPaths is not null;
 
@@ -34,10 +39,11 @@ internal sealed record AnswerNote(
 
     public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
         s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
-        json.Shapes.OutlineChecksumOf(command), [.. ValuesIn(bytes), .. ObjectsIn(bytes, command, json)],
+        json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes),
         [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], [])
     {
         CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsData select ChecksumOf(value.Path)],
+        Objects = [.. ObjectsIn(bytes, command, json)],
     };
 
     public static AnswerNote Read(ReadOnlyMemory<byte> bytes)
@@ -62,11 +68,17 @@ internal sealed record AnswerNote(
         {
             note.CalculatedPaths[i] = reader.U32();
         }
+        note.Objects = reader.IsAtEnd ? null : new (uint, uint)[reader.U8()];
+        for (var i = 0; i < note.Objects?.Length; i++)
+        {
+            note.Objects[i].Path = reader.U32();
+            note.Objects[i].Value = reader.U32();
+        }
         while (reader is { IsAtEnd: false, IsBad: false })
         {
             var value = reader.U32();
             var name = reader.U32();
-            note.Enums.Add((value, name));
+            note.Meanings.Add((value, name));
         }
         return note;
     }
@@ -95,7 +107,16 @@ internal sealed record AnswerNote(
             into.U32((uint)calculated.Length);
             Array.ForEach(calculated, into.U32);
         }
-        foreach (var (value, name) in Enums)
+        if (Objects is { } objects)
+        {
+            into.U8((byte)objects.Length);
+            foreach (var (path, value) in objects)
+            {
+                into.U32(path);
+                into.U32(value);
+            }
+        }
+        foreach (var (value, name) in Meanings)
         {
             into.U32(value);
             into.U32(name);
@@ -104,6 +125,10 @@ internal sealed record AnswerNote(
     }
 
     public bool Has(string path) => AnswerPaths.Contains(ChecksumOf(path));
+
+    public bool Names(RowFormat format) => Versions.Exists(kept => kept.Format == format.Name);
+
+    public uint VersionOf(RowFormat format) => Versions.Find(kept => kept.Format == format.Name).Version;
 
     public bool Store(string path) => CalculatedPaths?.Contains(ChecksumOf(path)) == false;
 
@@ -121,8 +146,12 @@ internal sealed record AnswerNote(
         {
             return false;
         }
+        if (Objects?.Any(kept => now.Objects!.Any(each => each.Path == kept.Path && each != kept)) == true)
+        {
+            return false;
+        }
         var (own, others) = (Values.Except(now.Values).ToList(), now.Values.Except(Values).ToList());
-        if (mayConvert && ClassName == now.ClassName)
+        if (mayConvert && Objects is not null && ClassName == now.ClassName)
         {
             return !own.Exists(each => others.Exists(other => other.Path == each.Path));
         }
@@ -138,11 +167,11 @@ internal sealed record AnswerNote(
 
     /// <summary>
     /// The keys of a dictionary and the presence of an object are values too. Otherwise a difference in them would look
-    /// like a converted property, which the contract allows.
+    /// like an added, renamed or converted property.
     /// </summary>
     private static IEnumerable<(uint Path, uint Value)> ObjectsIn(byte[] bytes, Type command, StateJson json)
     {
-        var places = (json.HasContract ? json.Shapes.Of(command) : []).Skip(1)
+        var places = json.Shapes.Of(command).Skip(1).Where(static each => each.IsData)
             .Where(static each => each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false });
         JsonNode? root = null;
         foreach (var place in places.Take(ItemsMax))

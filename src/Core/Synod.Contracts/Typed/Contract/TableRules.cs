@@ -82,7 +82,7 @@ internal sealed class TableRules
     /// <param name="value">It may be changed.</param>
     /// <param name="from">Its format.</param>
     /// <param name="upgrades">Those up to the wanted format.</param>
-    /// <param name="newSince">The conversions of this deployment begin here. By default, they are pending.</param>
+    /// <param name="newSince">The first conversion to check. By default, it is the first pending one.</param>
     public JsonNode? Upgrade(JsonNode? value, uint from, Func<JsonNode, JsonNode>[] upgrades, uint? newSince = null)
     {
         for (var version = from; version < upgrades.Length; version++)
@@ -155,6 +155,6 @@ internal sealed class TableRules
         (json, rows.Of(RowKey.Instances), rows.Of(RowKey.Formats));
 
     private static StateFormatException NotRecorded(RowFormat format) => new(
-        $"The cluster has not recorded this version of {format.Name}. Declare each table and cell as a property of "
-        + "the state. If you have, the health check and the log say why the version is refused.");
+        "The cluster has not admitted this version of the state. The health check and the log say why. If the "
+        + $"instance is healthy, declare {format.Name} as a property of the state.");
 }

@@ -50,14 +50,19 @@ public static class RowUpgrade
     public static Func<JsonNode, JsonNode> Convert(
         string path, Func<JsonNode?, JsonNode?> upgrade, Func<JsonNode?, JsonNode?> downgrade)
     {
-        ArgumentException.ThrowIfNullOrEmpty(path);
+        ArgumentNullException.ThrowIfNull(path);
+        if (path.Length == 0)
+        {
+            throw new ArgumentException(
+                "The path must name a property. To convert a whole cell or row, use RowUpgrade.TwoWay.", nameof(path));
+        }
         ArgumentNullException.ThrowIfNull(upgrade);
         ArgumentNullException.ThrowIfNull(downgrade);
         return new PropertyConversion(path, upgrade, downgrade).Upgrade;
     }
 
     /// <summary>
-    /// Allows a conversion to lose data on purpose. Otherwise a <see cref="ContractState"/> refuses a new conversion
+    /// Allows a conversion to lose data on purpose. Otherwise a <see cref="ContractState"/> refuses a conversion
     /// whose way back does not give the stored value.
     /// </summary>
     /// <param name="conversion">The result of <see cref="Convert"/> or <see cref="TwoWay"/>.</param>
