@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Text;
+using Synod.EndToEnd.Tests;
 
 namespace Synod.Server.Tests.RowTools;
 
@@ -25,6 +27,24 @@ public sealed class RowTransferTests : RowsTest
         await RowsAsync("import", PathOf("rows"));
         Assert.Contains("\"Total\":1.5,", (await GetAsync("a")).Value, StringComparison.Ordinal);
         Assert.Contains("2 equal", await RowsAsync("import", PathOf("rows")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task An_import_reads_standard_input()
+    {
+        await StartAsync<Billing>();
+        await RequireLoginsAsync();
+        string[] words = ["rows", "import", "-", "--endpoints", Endpoint, "--user", "root:secret"];
+        var start = new ProcessStartInfo(await SynodExecutable.PathAsync(), words) { RedirectStandardInput = true };
+        using var import = Process.Start(start)!;
+
+        await import.StandardInput.WriteLineAsync(LineOf("a", BillOf("A", 150)));
+        import.StandardInput.Close();
+        await import.WaitForExitAsync();
+
+        Assert.Equal(0, import.ExitCode);
+        Assert.Contains("\"Total\":150,", (await GetAsync("a")).Value, StringComparison.Ordinal);
     }
 
     [Fact]
