@@ -63,6 +63,56 @@ public sealed partial class ClockDefaultTests
     }
 
     [Fact]
+    public void An_assigned_default_is_stored_although_a_downgrade_drops_another()
+    {
+        var next = LargeNotes().StartBeside<HalfDroppingNotes>();
+        s_season = 1;
+
+        Step.Run(next, static state => state.All.Values.ToList()[^1].Season = 1);
+        s_season = 2;
+
+        Assert.Equal(1, next.State.All.Values.Last().Season);
+    }
+
+    [Theory]
+    [InlineData(10, 0)]
+    [InlineData(100_000, 0)]
+    [InlineData(100_000, 1)]
+    public void A_full_state_runs_a_command_that_reads_or_removes_old_rows(int length, int removed)
+    {
+        var replica = ReplicaWithNotes(length);
+        s_season = 1;
+
+        var attempts = RunWhileFull(replica, notes =>
+        {
+            notes.Values.ToList()[^1].Season = 1;
+            notes.Keys.Take(removed).ToList().ForEach(key => notes.Remove(key));
+        });
+        s_season = 2;
+
+        Assert.Null(attempts[^1].Error);
+        var notes = ((Notes<SeasonalNote>)new Notes<SeasonalNote>().ViewOf(replica.Rows)).All.Values;
+        Assert.Equal(Enumerable.Repeat(1, LargeCount - removed), notes.Select(static note => note.Season));
+    }
+
+    [Fact]
+    public void A_removed_row_needs_no_default()
+    {
+        var attempts = RunWhileFull(
+            ReplicaWithNotes(100_000), static notes => notes.ToList().ForEach(each => notes.Remove(each.Key)));
+
+        Assert.Null(Assert.Single(attempts).Error);
+    }
+
+    [Fact]
+    public void A_full_state_refuses_a_command_that_reads_old_rows_and_adds_one()
+    {
+        var attempts = RunWhileFull(ReplicaWithNotes(10), static notes => notes["copy"] = new(notes["0"].Text));
+
+        Assert.IsType<StateFullException>(attempts[^1].Error);
+    }
+
+    [Fact]
     public void Storing_defaults_keeps_the_order_of_commands_and_the_writes_of_other_members()
     {
         var replica = new Replica(members: 2);
@@ -97,6 +147,41 @@ public sealed partial class ClockDefaultTests
         return old;
     }
 
+    private static Replica ReplicaWithNotes(int length)
+    {
+        var replica = new Replica(members: 1);
+        var old = new Notes<Note>();
+        foreach (var number in Enumerable.Range(0, LargeCount))
+        {
+            replica.Execute(old, new Upkeep.Step(
+                "write", work => ((Notes<Note>)old.With(work)).All[$"{number}"] = new(new('x', length))));
+        }
+        return replica;
+    }
+
+    private static List<Attempt> RunWhileFull(Replica replica, Action<Table<SeasonalNote>> command)
+    {
+        var version = new Notes<SeasonalNote>();
+        List<Attempt> attempts = [];
+        IWork? next = new Upkeep.Step("command", work => command(((Notes<SeasonalNote>)version.With(work)).All));
+        while (next is not null)
+        {
+            var builder = new TransactionBuilder(version, replica.Rows, writer: 1, conflicts: 0, new(BytesMax: 1));
+            Assert.True(builder.TryAdd(next, out var attempt));
+            Assert.True(replica.TryCommit(builder.Transaction));
+            attempts.Add(attempt);
+            next = attempt.Next;
+        }
+        return attempts;
+    }
+
+    private sealed class HalfDroppingNotes() : TypedStateMachine(NoteJson.Default)
+    {
+        public Table<DatedSeasonalNote> All => Table<DatedSeasonalNote>("notes", RowUpgrade.TwoWay(
+            static row => row,
+            static row => new JsonObject { ["Text"] = (string?)row["Text"], ["Season"] = (int)row["Season"]! }));
+    }
+
     private sealed class DroppingNotes() : TypedStateMachine(NoteJson.Default)
     {
         public Table<DatedNote> All => Table<DatedNote>("notes", RowUpgrade.TwoWay(
@@ -123,7 +208,14 @@ public sealed partial class ClockDefaultTests
         public int Season { get; set; } = s_season;
     }
 
-    [JsonSerializable(typeof(SeasonalNote))]
+    private sealed record DatedSeasonalNote(string Text)
+    {
+        public int Year { get; set; } = DateTime.UtcNow.Year;
+
+        public int Season { get; set; } = s_season;
+    }
+
+    [JsonSerializable(typeof(SeasonalNote)), JsonSerializable(typeof(DatedSeasonalNote))]
     [JsonSerializable(typeof(Step)), JsonSerializable(typeof(Note)), JsonSerializable(typeof(DatedNote))]
     private sealed partial class NoteJson : JsonSerializerContext;
 }

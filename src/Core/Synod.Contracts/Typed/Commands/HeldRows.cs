@@ -15,6 +15,9 @@ internal abstract class HeldRows(Rows before, StateJson json)
 
     public List<(RowKey Key, Row? Row)> OwnRows { get; } = [];
 
+    /// <summary>The rows that are stored with the command only because they lack a varying default.</summary>
+    public List<IncompleteRow>? Completed { get; protected set; }
+
     protected StateJson Json => json;
 
     /// <summary>Whether the key has a value; null if the command has not touched it.</summary>

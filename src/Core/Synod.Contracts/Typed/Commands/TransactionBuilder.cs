@@ -65,6 +65,11 @@ internal sealed class TransactionBuilder(
             (var answer, changes) = UnitOfWork.Run(ref work, each => command.Run(machine, each));
             attempt = new Attempt(answer, null) { Next = (command as RowCompletion)?.Next };
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
+            // A completion passes the limit. Otherwise a full state would refuse the commands that make room.
+            if (command is not RowCompletion)
+            {
+                RequireRoom(after, work);
+            }
         }
         catch (IncompleteRowsException e)
         {
@@ -94,7 +99,7 @@ internal sealed class TransactionBuilder(
     private static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
         change.Key.Table == RowKey.Shapes ? 0 : 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
 
-    /// <summary>The state after a command, unless the command breaks a limit or a unique index.</summary>
+    /// <summary>The state after a command, unless the command is too large or breaks a unique index.</summary>
     private Rows Checked(List<(RowKey Key, Row? Row)> changes, UnitOfWork work, bool isUpkeep)
     {
         if (BytesOf(changes) is > WritesBytesMax and var bytes)
@@ -130,7 +135,20 @@ internal sealed class TransactionBuilder(
                     select new RowSpan(key.Table, index.Definition.Name, values, RowSpan.After(values)));
             }
         }
-        return after.Bytes <= Math.Max(_rows.Bytes, _rules.BytesMax) ? after : throw new StateFullException(
+        return after;
+    }
+
+    private void RequireRoom(Rows after, UnitOfWork work)
+    {
+        if (after.Bytes <= Math.Max(_rows.Bytes, _rules.BytesMax))
+        {
+            return;
+        }
+        if (work.Held!.Completed is [_, ..] completed)
+        {
+            throw new IncompleteRowsException(completed); // The next run shows whether the command itself fits.
+        }
+        throw new StateFullException(
             string.Create(CultureInfo.InvariantCulture, $"it would take {after.Bytes} of {_rules.BytesMax} bytes"));
     }
 

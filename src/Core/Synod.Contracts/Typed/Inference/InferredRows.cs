@@ -23,7 +23,7 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
     public override object? Load(RowKey key, RowFormat format, Row row)
     {
         var value = Note(key, format, codec.Read(key, row, format));
-        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key)) && LacksVaryingDefault(row, format))
+        if (!row.Json.AsSpan().SequenceEqual(JsonBefore(key)) && AbsentDefaultsIn(row, format) > 0)
         {
             (_incomplete ??= []).Add((key, format));
         }
@@ -81,10 +81,12 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         return changes;
     }
 
-    private bool LacksVaryingDefault(Row row, RowFormat format) =>
+    /// <summary>Counts the properties with a varying default that a row lacks.</summary>
+    private int AbsentDefaultsIn(Row row, RowFormat format) =>
         JsonPlace.AllOf(format.Upgrade(Json.Stored.Parse(row.Json)!, row.Upgrades), Json.ContractOf(format.Type))
-            .Exists(place => place.Node is JsonObject && PropertyModel.AllOf(place.Contract)
-                .Any(model => place.StoredNameOf(model.Property) is null && model.HasVaryingDefault));
+            .Where(static place => place.Node is JsonObject)
+            .Sum(static place => PropertyModel.AllOf(place.Contract)
+                .Count(model => place.StoredNameOf(model.Property) is null && model.HasVaryingDefault));
 
     /// <summary>
     /// An object does not show whether the command has assigned today's default. So its row counts as changed. If the
@@ -102,15 +104,16 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         List<IncompleteRow> rows =
         [
             .. from each in _incomplete
-               where !stored.Contains(each.Key)
+               where !stored.Contains(each.Key) && CanBeCompleted(each.Key, each.Format)
                let size = BytesOf(each.Key, JsonBefore(each.Key)!)
                select new IncompleteRow(each.Key, each.Format, _before.Find(each.Key)!.Json, size),
         ];
         if (bytes + rows.Sum(static row => row.Bytes) <= RowCompletion.BytesMax)
         {
             rows.ForEach(row => base.Set(row.Key, ValueOf(row.Key)!, row.Format, null));
+            Completed = rows;
         }
-        else if (rows.Exists(CanBeCompleted))
+        else if (rows.Count > 0)
         {
             throw new IncompleteRowsException(rows);
         }
@@ -119,12 +122,13 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         long BytesOf(RowKey key, byte[] own) => key.Bytes + own.Length + (_before.Find(key)?.Bytes ?? 0);
     }
 
-    /// <summary>A downgrade can drop the property. The command would then wait for its rows without end.</summary>
-    private bool CanBeCompleted(IncompleteRow row)
+    /// <summary>A downgrade can drop all absent properties. The command would then wait without end.</summary>
+    private bool CanBeCompleted(RowKey key, RowFormat format)
     {
-        var version = row.Format.WrittenVersionIn(_before);
-        var written = row.Format.Downgrade(Json.Stored.Parse(JsonBefore(row.Key)!)!, version);
-        return !LacksVaryingDefault(new(RowText.BytesOf(written), version), row.Format);
+        var version = format.WrittenVersionIn(_before);
+        var older = format.Downgrade(Json.Stored.Parse(JsonBefore(key)!)!, version);
+        var written = new Row(RowText.BytesOf(older), version);
+        return AbsentDefaultsIn(written, format) < AbsentDefaultsIn(_before.Find(key)!, format);
     }
 
     private void NoteIfShadowing(RowKey key, RowFormat format, List<UnknownMembers>? unknown)
