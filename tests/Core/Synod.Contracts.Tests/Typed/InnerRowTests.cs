@@ -47,9 +47,30 @@ public sealed partial class InnerRowTests
     public void A_late_declaration_does_not_skip_the_conversion_of_a_row()
     {
         Buy(_replica.Deploy(new OlderCents(), 0, 1), 2500);
+        _replica.Deploy(new Euros(), 0, 1);
 
         Assert.Equal(25, Buy(_replica.Deploy(new Declaring(), 0, 1)));
         AssertRefused(_replica.Deploy(new Removing(), 0, 1));
+    }
+
+    [Fact]
+    public void The_move_does_not_both_convert_a_row_and_declare_its_answer()
+    {
+        var old = _replica.Deploy(new OlderCents(), 0, 1);
+
+        Assert.Matches("receipts.*orders.*next deployment", _replica.Start(0, new Declaring()));
+        Assert.NotEmpty(StateShape.Of<Declaring>().ConflictsWith(StateShape.Of<OlderCents>()));
+        Buy(_replica.Deploy(new Euros(), 0), 25);
+        Assert.Equal(2500, Buy(old));
+    }
+
+    [Fact]
+    public void The_move_may_declare_an_answer_and_convert_another_table()
+    {
+        var old = _replica.Deploy(new OlderWithFees(), 0, 1);
+        Buy(_replica.Deploy(new ConvertingFees(), 0), 2500);
+
+        Assert.Equal(2500, Buy(old));
     }
 
     private void AssertRefused(TypedStateMachine version) =>
@@ -66,6 +87,22 @@ public sealed partial class InnerRowTests
     private sealed class OlderCents() : TypedStateMachine(OrderJson.Default)
     {
         public Table<Order> Orders => Table<Order>("orders");
+    }
+
+    private sealed class OlderWithFees() : TypedStateMachine(OrderJson.Default)
+    {
+        public Table<Order> Orders => Table<Order>("orders");
+
+        public Table<Fee> Fees => Table<Fee>("fees");
+    }
+
+    private sealed class ConvertingFees() : ContractState(OrderJson.Default)
+    {
+        public Table<Order> Orders => Table<Order>("orders");
+
+        public Table<Fee> Fees => Table<Fee>("fees", ToEuros);
+
+        public AnswerUpgrades Receipts => UpgradeAnswers<Receipt>("receipts");
     }
 
     private class OlderEuros() : TypedStateMachine(OrderJson.Default)
@@ -95,6 +132,8 @@ public sealed partial class InnerRowTests
 
     private sealed record Order(decimal Price);
 
+    private sealed record Fee(decimal Price);
+
     private sealed record Receipt(Order Order);
 
     private sealed record Purchase : ICommand<TypedStateMachine, Receipt>
@@ -104,6 +143,6 @@ public sealed partial class InnerRowTests
         public Receipt Apply(TypedStateMachine state) => new(new(Price));
     }
 
-    [JsonSerializable(typeof(Purchase)), JsonSerializable(typeof(Receipt))]
+    [JsonSerializable(typeof(Purchase)), JsonSerializable(typeof(Receipt)), JsonSerializable(typeof(Fee))]
     private sealed partial class OrderJson : JsonSerializerContext;
 }

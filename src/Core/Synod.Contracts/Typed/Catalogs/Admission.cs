@@ -109,8 +109,26 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
             change.Return(catalog);
         }
         Records.AddRange(catalog.RowsFor(table.Name));
-        return [.. move.Problems, .. change.Problems, .. ProblemsOfInnerIndexes(table, isMove)];
+        return
+        [
+            .. move.Problems, .. change.Problems, .. ProblemsOfInnerIndexes(table, isMove),
+            .. ProblemsOfInnerRows(table),
+        ];
     }
+
+    /// <summary>
+    /// A declared answer has its rows in the own format. A member without the contract and without that declaration
+    /// would read them in the old format of their table.
+    /// </summary>
+    private IEnumerable<string> ProblemsOfInnerRows(TableShape answers) =>
+        from other in answers.IsOfAnswers ? Running : []
+        where other.Find(answers.Name) is null
+        from table in tables
+        where other.Find(table.Name) is { HasContract: false } old && old.Version < table.Version
+        where table.Values.IntersectBy(answers.Values.Select(static each => each.Source), static each => each.Source)
+            .Any(static shared => shared.Source is not null)
+        select $"it has a record of {table.Name}, which gets an upgrade, but a running version lacks "
+            + $"{nameof(ContractState)}. Add that upgrade in the next deployment.";
 
     /// <summary>A member without the contract can run a release of Synod that cannot keep such an index.</summary>
     private IEnumerable<string> ProblemsOfInnerIndexes(TableShape table, bool isMove) =>
