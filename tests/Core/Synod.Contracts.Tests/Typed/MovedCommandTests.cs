@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Synod.Contracts.Tests.Typed.Histories;
 using Synod.Contracts.Typed;
 
 namespace Synod.Contracts.Tests.Typed;
@@ -49,6 +50,37 @@ public sealed partial class MovedCommandTests
         Assert.Throws<RequestIdReusedException>(() => old.Execute(other, "b"));
     }
 
+    [Theory]
+    [InlineData("tea", "tea rum", 0)]
+    [InlineData("", "tea", 0)]
+    [InlineData("tea rum", "tea", 1)]
+    [InlineData("tea", "rum", 1)]
+    public void Other_keys_make_another_command_than_one_of_the_release_0_4_0(string kept, string other, int lines)
+    {
+        var replica = new Replica(members: 1);
+        var old = replica.Deploy(new Older(), 0);
+        Repeat(old, kept);
+        var key = new RowKey(RowKey.Answers, "a");
+        var row = replica.Rows.Find(key)!;
+        var note = AnswerNote.Read(row.Json.AsMemory(Array.IndexOf(row.Json, (byte)0, sizeof(uint)) + 1));
+        var released = row with { Json = row.Json[..^(1 + (2 * sizeof(uint) * note.Objects!.Length))] };
+        replica.Execute(old, new Upkeep.Step("Remove the objects from the note", work => work.Put(key, released)));
+        Assert.IsType<RequestIdReusedException>(Repeat(old, other).Error);
+
+        var moved = replica.Deploy(new Moved(), 0);
+
+        Assert.IsType<RequestIdReusedException>(Repeat(moved, other).Error);
+        Assert.Equal(new Attempt(1, null), Repeat(moved, kept));
+
+        Attempt Repeat(TypedStateMachine version, string keys)
+        {
+            var extras = keys.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            var order = new Order(
+                [.. Enumerable.Repeat(new Line(2, 50), lines)], extras.ToDictionary(static key => key, static _ => 1));
+            return replica.Execute(version, new StoredCommand<TypedStateMachine>(version.Json, order, "a"));
+        }
+    }
+
     private sealed class Older() : TypedStateMachine(OmittingJson.Default), ICounter
     {
         public Cell<int> Count => Cell("count", 0);
@@ -66,7 +98,7 @@ public sealed partial class MovedCommandTests
         public int Apply(TypedStateMachine state) => ++((ICounter)state).Count.Value;
     }
 
-    private sealed record Line(int Count, int Price)
+    private sealed record Line(int Count, int Price) : OpenRecord
     {
         public int Total => Count * Price;
     }

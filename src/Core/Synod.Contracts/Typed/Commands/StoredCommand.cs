@@ -37,7 +37,7 @@ internal sealed class StoredCommand<TState> : IWork
     public string Name => _type.Name;
 
     /// <summary>Tells a retry from another command with the same request id.</summary>
-    private uint Checksum => Crc32C.Of(_identity, Crc32C.Of(Encoding.UTF8.GetBytes(_type.Name)));
+    private uint Checksum => ChecksumOf(_identity);
 
     private string What => $"the answer to the request id {_requestId}";
 
@@ -79,10 +79,11 @@ internal sealed class StoredCommand<TState> : IWork
         var content = kept.Json[sizeof(uint)..];
         var end = Array.IndexOf(content, (byte)0);
         var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1));
-        var isIdentical = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json) == Checksum;
+        var checksum = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json);
+        var isIdentical = checksum == Checksum;
         if (!isIdentical)
         {
-            RequireOtherVersion(note);
+            RequireOtherVersion(note, checksum);
         }
         var (answer, enums) = AnswersIn(work).Read(end < 0 ? content : content[..end], note, What);
         // The checksum also covers the command. Released programs may change its enums, and still get their answers.
@@ -94,16 +95,31 @@ internal sealed class StoredCommand<TState> : IWork
                 + IAnswers.Remedy);
     }
 
-    private void RequireOtherVersion(AnswerNote? kept)
+    private void RequireOtherVersion(AnswerNote? kept, uint keptChecksum)
     {
-        var own = AnswerNote.Of(_type, _identity, _answerType, _json);
-        if (kept?.IsOtherVersionOf(own, typeof(ICommand<TState>), mayConvert: _json.HasContract) != true)
+        var json = _json;
+        var identity = _identity;
+        if (json.HasContract && kept is { Objects: null })
+        {
+            // The contract gives each class another shape, and a note of 0.4.0 lacks the keys of dictionaries. So a
+            // further key would look like a new property, unless the command is described as in that release.
+            json = json.WithoutContract;
+            identity = json.Write(_json.Read(_bytes, _type), _type);
+            if (ChecksumOf(identity) == keptChecksum)
+            {
+                return;
+            }
+        }
+        var own = AnswerNote.Of(_type, identity, _answerType, json);
+        if (kept?.IsOtherVersionOf(own, typeof(ICommand<TState>), mayConvert: json.HasContract) != true)
         {
             var isCertain = kept is not null && (kept.Shape == own.Shape || !_json.HasContract);
             throw new RequestIdReusedException(_requestId!, isCertain ? ""
                 : $" If {Name} has changed, another version of the application may have carried out this one.");
         }
     }
+
+    private uint ChecksumOf(byte[] identity) => Crc32C.Of(identity, Crc32C.Of(Encoding.UTF8.GetBytes(_type.Name)));
 
     private uint ChecksumWith(List<StoredEnum> answer) =>
         StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_identity, _type, 0)));

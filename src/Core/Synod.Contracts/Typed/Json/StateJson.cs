@@ -70,6 +70,9 @@ internal sealed partial class StateJson
 
     public TypeShapes Shapes { get; }
 
+    /// <summary>The same types as a state without the contract has them.</summary>
+    public StateJson WithoutContract => Of(_context, hasContract: false);
+
     public static StateJson Of(JsonSerializerContext context, bool hasContract) =>
         (hasContract ? s_knownWithContract : s_known).GetValue(context, each => new(each, hasContract));
 
