@@ -8,8 +8,8 @@ clients and peers, and the client sends the token of a user. Linux only. See ben
 
 import argparse
 import base64
+import functools
 import http.client
-import json
 import os
 import re
 import resource
@@ -67,7 +67,7 @@ def create_certificate(folder: str) -> tuple[str, str]:
 
 
 class SecureNode(faults.Node):
-    """A node with TLS. Its calls carry the token once there is one."""
+    """A node with TLS for clients and peers."""
 
     def __init__(self, system: str, number: int, port_base: int, data: str, program: list[str],
                  files: tuple[str, str]) -> None:
@@ -76,26 +76,19 @@ class SecureNode(faults.Node):
             "--cert-file", certificate, "--key-file", key, "--peer-cert-file", certificate, "--peer-key-file", key,
             "--peer-trusted-ca-file", certificate, "--peer-client-cert-auth=true"])
         self.tls = ssl.create_default_context(cafile=certificate)
-        self.token = ""
 
     def url(self, port: int) -> str:
         return f"https://127.0.0.1:{port}"
 
-    def post(self, path: str, body: object, timeout: float = CALL_SECONDS) -> Any:
-        connection = http.client.HTTPSConnection("127.0.0.1", self.client, timeout=timeout, context=self.tls)
-        try:
-            connection.request("POST", path, json.dumps(body), {"Authorization": self.token} if self.token else {})
-            response = connection.getresponse()
-            answer = json.loads(response.read())
-            if response.status != 200:
-                raise OSError(str(answer))
-            return answer
-        finally:
-            connection.close()
+    def connect(self, timeout: float) -> http.client.HTTPConnection:
+        return http.client.HTTPSConnection("127.0.0.1", self.client, timeout=timeout, context=self.tls)
 
-    def log_in(self) -> None:
-        self.token = ""
-        self.token = self.post("/v3/auth/authenticate", USER)["token"]
+    def log_in(self) -> str:
+        """Returns the token, which all further calls carry."""
+        self.headers = {}
+        token = str(self.post("/v3/auth/authenticate", USER, CALL_SECONDS)["token"])
+        self.headers = {"Authorization": token}
+        return token
 
 
 class SecureCluster(faults.Cluster):
@@ -108,13 +101,13 @@ class SecureCluster(faults.Cluster):
         self.text = ",".join(f"{node.name}={node.url(node.peer)}" for node in self.nodes)
 
     def require_users(self) -> None:
-        node = self.nodes[0]
+        call = functools.partial(self.nodes[0].post, timeout=CALL_SECONDS)
         for name in "root", USER["name"]:
-            node.post("/v3/auth/user/add", {**USER, "name": name})
-            node.post("/v3/auth/role/add", {"name": name})
-            node.post("/v3/auth/user/grant", {"user": name, "role": name})
-        node.post("/v3/auth/role/grant", {"name": USER["name"], "perm": {"permType": "READWRITE", "key": text_of(KEY)}})
-        node.post("/v3/auth/enable", {})
+            call("/v3/auth/user/add", {**USER, "name": name})
+            call("/v3/auth/role/add", {"name": name})
+            call("/v3/auth/user/grant", {"user": name, "role": name})
+        call("/v3/auth/role/grant", {"name": USER["name"], "perm": {"permType": "READWRITE", "key": text_of(KEY)}})
+        call("/v3/auth/enable", {})
 
 
 def write_request(path: str, method: str) -> None:
@@ -147,8 +140,7 @@ def measure(cluster: Any, leader: Any, shape: Shape, seconds: int, request: str)
                f"--max-concurrent-streams={shape.streams}", f"--data={request}",
                "--header=content-type: application/grpc", "--header=te: trailers"]
     if isinstance(leader, SecureNode):
-        leader.log_in()
-        command.append(f"--header=token: {leader.token}")
+        command.append(f"--header=token: {leader.log_in()}")
     command.append(f"{leader.url(leader.client)}/etcdserverpb.KV/{shape.method}")
     revision, servers, client = revision_of(leader), processor_seconds(cluster), client_seconds()
     begun = time.monotonic()

@@ -36,6 +36,7 @@ class Node:
         self.log = os.path.join(data, self.name + ".log")
         self.program = program
         self.process = None
+        self.headers = {}
 
     def url(self, port):
         return f"http://127.0.0.1:{port}"
@@ -59,10 +60,13 @@ class Node:
             state = f"ended with exit code {self.process.returncode}" if ended else "is not ready in time"
             harness.fail(f"{self.name} {state}. Its last lines:\n{lines}".rstrip())
 
+    def connect(self, timeout: float) -> http.client.HTTPConnection:
+        return http.client.HTTPConnection("127.0.0.1", self.client, timeout=timeout)
+
     def post(self, path, body, timeout=REQUEST_SECONDS):
-        connection = http.client.HTTPConnection("127.0.0.1", self.client, timeout=timeout)
+        connection = self.connect(timeout)
         try:
-            connection.request("POST", path, json.dumps(body))
+            connection.request("POST", path, json.dumps(body), self.headers)
             response = connection.getresponse()
             answer = json.loads(response.read())
             if response.status != 200:

@@ -134,8 +134,8 @@ internal sealed class WebSocketConnection : GatewayConnection, IDisposable
             length += received.Count;
             if (length > _valueBytesMax)
             {
-                await _socket.CloseOutputAsync(
-                    WebSocketCloseStatus.MessageTooBig, $"a value of more than {_valueBytesMax} bytes", _sendsEnded.Token)
+                var reason = $"a value of more than {_valueBytesMax} bytes";
+                await _socket.CloseOutputAsync(WebSocketCloseStatus.MessageTooBig, reason, _sendsEnded.Token)
                     .ConfigureAwait(false);
                 return false;
             }
