@@ -160,6 +160,8 @@ public sealed class CrashTests(ITestOutputHelper output)
             await TestCluster.WaitAsync(
                 $"{node.Name} caught up", async () => await cluster.LocalValueAsync(node, "last") == "x");
             using var client = cluster.Client(node);
+            // After a cut, each lane resumes by its own timer of TCP. So the data can arrive before reads work.
+            await TestCluster.WaitAsync($"{node.Name} answers a linearizable read", () => AnswersReadAsync(client));
             var events = await RecordingClients.ReadEventsAsync(client);
             Assert.Empty(history.Judge(events));
             var answer = await client.RangeAsync(
@@ -170,6 +172,19 @@ public sealed class CrashTests(ITestOutputHelper output)
             var settled = events.Where(e => e.Revision < last).ToList();
             first ??= settled;
             Assert.Equal(first, settled);
+        }
+    }
+
+    private static async Task<bool> AnswersReadAsync(EtcdClient client)
+    {
+        try
+        {
+            await client.RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("last") }, CancellationToken.None);
+            return true;
+        }
+        catch (EtcdException)
+        {
+            return false; // The caller asks again, and fails at its deadline.
         }
     }
 }

@@ -10,6 +10,9 @@ public sealed class EmbeddedStoreTests
     private const int Accounts = 10;
     private const int Start = 100;
 
+    /// <summary>On a busy machine, one transfer can lose against each of the others.</summary>
+    private const int AttemptsMax = 1000;
+
     private sealed class Bank
     {
         public PersistentMap<int, Account> Accounts { get; } = new();
@@ -91,7 +94,7 @@ public sealed class EmbeddedStoreTests
     public async Task Transfers_on_all_nodes_keep_the_sum()
     {
         await using var cluster = await SynodTestCluster.StartAsync(3, options => options.AddObjectStore(Name));
-        var options = new ObjectStoreOptions { ReadsNewest = true };
+        var options = new ObjectStoreOptions { ReadsNewest = true, AttemptsMax = AttemptsMax };
         var stores = cluster.Nodes.Select(node => node.OpenObjectStore<Bank>(Name, options)).ToList();
         await CreateAccountsAsync(stores[0]);
         await Task.WhenAll(Enumerable.Range(0, 6).Select(async worker =>
@@ -114,7 +117,7 @@ public sealed class EmbeddedStoreTests
     public async Task Every_transaction_is_carried_out_once_although_nodes_stop()
     {
         await using var cluster = await SynodTestCluster.StartAsync(3, options => options.AddObjectStore(Name));
-        await using var store = cluster.OpenObjectStore<Bank>(Name);
+        await using var store = cluster.OpenObjectStore<Bank>(Name, new() { AttemptsMax = AttemptsMax });
         await CreateAccountsAsync(store);
         var done = 0;
         using var stopped = new CancellationTokenSource();
