@@ -16,14 +16,15 @@ internal sealed class Instances(string parent, bool areMembers) : IDisposable
 
     private readonly Process?[] _processes = new Process?[Count];
 
-    public Task StartAsync() => Task.WhenAll(Enumerable.Range(0, Count).Select(StartAsync));
+    public Task StartAsync() =>
+        Task.WhenAll(Enumerable.Range(0, Count).Select(instance => StartAsync(instance, founds: true)));
 
     /// <summary>Kills an instance, and returns the time from its next start until its route answers.</summary>
     public async Task<TimeSpan> RestartAsync(int instance)
     {
         End(instance);
         var begun = Stopwatch.GetTimestamp();
-        await StartAsync(instance);
+        await StartAsync(instance, founds: false);
         return Stopwatch.GetElapsedTime(begun);
     }
 
@@ -44,12 +45,13 @@ internal sealed class Instances(string parent, bool areMembers) : IDisposable
 
     private static string UrlOf(int offset) => $"http://127.0.0.1:{FirstPort + offset}";
 
-    private async Task StartAsync(int instance)
+    private async Task StartAsync(int instance, bool founds)
     {
         List<string> settings = ["instance", $"--urls={UrlOf(instance)}"];
         if (areMembers)
         {
             settings.Add($"--Synod:Name=n{instance}");
+            settings.Add($"--Synod:Init={founds}");
             settings.Add($"--Synod:DataDirectory=n{instance}");
             settings.AddRange(Enumerable.Range(0, Count).Select(i => $"--Synod:Members:n{i}={UrlOf(Count + i)}"));
         }
