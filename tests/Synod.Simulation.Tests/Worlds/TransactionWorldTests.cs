@@ -24,6 +24,11 @@ public sealed class TransactionWorldTests(ITestOutputHelper output)
         seed => TransactionWorld.Run((ulong)seed, bug: Enum.Parse<TransactionBug>(bug)).Violations
             .Any(static verdict => verdict.StartsWith("transactions", StringComparison.Ordinal)));
 
+    /// <summary>A kill leaves records behind a torn write, and a power failure brings them to the medium.</summary>
+    [Fact]
+    public void A_record_that_recovery_has_discarded_is_no_acceptance() =>
+        Assert.Empty(TransactionWorld.Run(700684429780).Violations);
+
     [Fact]
     public void The_same_seed_gives_the_same_run() => Assert.Equal(
         TransactionWorld.Run(3).Registers.Scheduler.TraceHash, TransactionWorld.Run(3).Registers.Scheduler.TraceHash);

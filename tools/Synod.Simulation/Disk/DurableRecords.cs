@@ -11,26 +11,43 @@ namespace Synod.Simulation.Disk;
 internal static class DurableRecords
 {
     /// <summary>
-    /// Visits the records that are on the medium now, and each later one at its sync. A record can be visited twice.
+    /// Visits the valid records that are on the medium now, and each later one at its sync. A record can be visited
+    /// twice.
     /// </summary>
     public static void Follow(
         SimulatedMedium medium, DataIdentity identity, Action<RecordHeader, ReadOnlyMemory<byte>> visit)
     {
         var salt = new JournalOptions { Identity = identity }.Salt;
-        medium.Synced = Read;
+        medium.Synced = (name, offset, length) => Read(name, offset, length, visit);
+        var present = new List<(RecordHeader Header, ReadOnlyMemory<byte> Payload)>();
         foreach (var name in medium.Names)
         {
-            Read(name, 0, medium.Durable(name).Length);
+            Read(name, 0, medium.Durable(name).Length, (header, payload) => present.Add((header, payload)));
+        }
+        var openings = present.FindAll(static record => record.Header.Kind == RecordKind.Opening);
+        foreach (var (header, payload) in present)
+        {
+            if (!openings.Exists(opening => Discards(opening.Header, header)))
+            {
+                visit(header, payload);
+            }
         }
 
-        void Read(string name, long offset, long length)
+        void Read(string name, long offset, long length, Action<RecordHeader, ReadOnlyMemory<byte>> take)
         {
             if (SegmentName.TryParse(name, out _))
             {
-                VisitAll(medium.Durable(name).ToArray(offset, length), salt, visit);
+                VisitAll(medium.Durable(name).ToArray(offset, length), salt, take);
             }
         }
     }
+
+    /// <summary>
+    /// The records behind a torn write can stay in the cache when the process is killed, and reach the medium later.
+    /// By then the next process has given their numbers to other records.
+    /// </summary>
+    private static bool Discards(RecordHeader opening, RecordHeader record) =>
+        record.Segment < opening.Segment && record.Number > opening.Number;
 
     private static void VisitAll(
         ReadOnlyMemory<byte> bytes, uint salt, Action<RecordHeader, ReadOnlyMemory<byte>> visit)
