@@ -14,9 +14,8 @@ internal sealed record ClusterName(ulong Id, string? Mark)
 }
 
 /// <summary>
-/// Keeps a client with the cluster that has answered first. An endpoint is foreign if it has served another cluster at
-/// the same time. A cluster that only appears afterwards is taken for the restored one, and an endpoint that was
-/// admitted once stays so. Any thread may use it.
+/// Keeps a client with the cluster that has answered first. An endpoint is admitted if it serves that cluster, or the
+/// one that an admitted endpoint serves now, as after a restore. It then stays admitted. Any thread may use it.
 /// </summary>
 /// <param name="endpoints">The servers.</param>
 /// <param name="ask">It throws an <see cref="EtcdException"/> for a server that is silent or has no leader.</param>
@@ -27,7 +26,6 @@ internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<C
     /// <summary>The last check of each endpoint, with its refusal. Concurrent requests share it.</summary>
     private readonly Task<EtcdException?>?[] _checks = new Task<EtcdException?>?[endpoints.Count];
     private readonly HashSet<int> _admitted = [];
-    private readonly HashSet<int> _foreign = [];
     private ClusterName? _home;
 
     /// <summary>Call it before each request.</summary>
@@ -36,8 +34,7 @@ internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<C
     {
         try
         {
-            if (await CheckOf(endpoint, homeServes: false).WaitAsync(limit, cancellation).ConfigureAwait(false)
-                is { } refusal)
+            if (await CheckOf(endpoint).WaitAsync(limit, cancellation).ConfigureAwait(false) is { } refusal)
             {
                 throw new EtcdException(refusal.Status, RequestOutcome.NotDone, refusal.Message);
             }
@@ -49,7 +46,7 @@ internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<C
         }
     }
 
-    private Task<EtcdException?> CheckOf(int endpoint, bool homeServes)
+    private Task<EtcdException?> CheckOf(int endpoint)
     {
         lock (_deciding)
         {
@@ -57,14 +54,13 @@ internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<C
             {
                 return last;
             }
-            return StartCheck(endpoint, homeServes);
+            var check = Task.Run(() => CheckAsync(endpoint));
+            _checks[endpoint] = check;
+            return check;
         }
     }
 
-    private Task<EtcdException?> StartCheck(int endpoint, bool homeServes) =>
-        _checks[endpoint] = Task.Run(() => CheckAsync(endpoint, homeServes));
-
-    private async Task<EtcdException?> CheckAsync(int endpoint, bool homeServes)
+    private async Task<EtcdException?> CheckAsync(int endpoint)
     {
         var (name, failure) = await TryAskAsync(endpoint).ConfigureAwait(false);
         if (name is null)
@@ -83,17 +79,15 @@ internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<C
         }
         // After a restore, the admitted endpoints have the new name too.
         var answers = await Task.WhenAll(witnesses.Select(TryAskAsync)).ConfigureAwait(false);
-        var serving = answers.Select(static answer => answer.Name).OfType<ClusterName>().ToList();
         lock (_deciding)
         {
-            var fits = !_home.Contradicts(name) || serving.Contains(name);
-            if (!fits && (homeServes || serving.Count > 0 || _foreign.Contains(endpoint)))
+            // Silence of the home proves no restore: the home can still serve other clients.
+            if (_home.Contradicts(name) && !answers.Any(answer => answer.Name == name))
             {
-                _foreign.Add(endpoint);
                 return new EtcdException(
                     StatusCode.Unavailable, RequestOutcome.NotDone,
                     $"{endpoints[endpoint].Authority}: it belongs to the cluster {name}, but this client uses the "
-                    + $"cluster {_home}. Check the endpoints");
+                    + $"cluster {_home}. Check the endpoints, or restart the application after a restore");
             }
             _admitted.Add(endpoint);
             if (_home.Id == 0 || _home.Contradicts(name) || name.Mark is not null)
@@ -104,14 +98,14 @@ internal sealed class HomeCluster(IReadOnlyList<Uri> endpoints, Func<int, Task<C
         }
     }
 
-    /// <summary>Checks all endpoints now, because the home may be down when the client needs one of them.</summary>
+    /// <summary>Checks all endpoints now, because after a restore the client can only follow admitted ones.</summary>
     private void Settle(int first, ClusterName name)
     {
         _home = name;
         _admitted.Add(first);
         for (var other = 0; other < endpoints.Count; other++)
         {
-            _ = CheckOf(other, homeServes: true);
+            _ = CheckOf(other);
         }
     }
 

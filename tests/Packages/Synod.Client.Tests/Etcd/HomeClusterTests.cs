@@ -9,12 +9,14 @@ public sealed class HomeClusterTests
     [Theory]
     [InlineData("AAB", "--B", false)]
     [InlineData("AA-", "-AB", false)]
+    [InlineData("AA-", "--B", false)]
     [InlineData("AAB", "RRB", false)]
     [InlineData("AAB", "--A", true)]
     [InlineData("AAA", "--R", true)]
     [InlineData("AA-", "RRR", true)]
-    [InlineData("AA-", "--R", true)]
-    public async Task The_last_endpoint_is_refused_if_it_has_served_beside_the_home(
+    [InlineData("AA-", "-RR", true)]
+    [InlineData("AA-", "--A", true)]
+    public async Task The_last_endpoint_needs_the_cluster_of_an_admitted_one(
         string atFirst, string later, bool isAdmitted)
     {
         var clusters = atFirst;
