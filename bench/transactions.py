@@ -40,13 +40,13 @@ LOADS = {
 class Bank:
     """Runs tellers and one auditor for each port. A client ends when its node dies."""
 
-    def __init__(self, ports: list[int]) -> None:
+    def __init__(self, ports: list[int], tellers: int = TELLERS_PER_NODE) -> None:
         self.transfers: dict[int, list[tuple[float, float]]] = {port: [] for port in ports}
         self.problems: list[str] = []
         self.audits = 0
         self.ended = threading.Event()
         self.threads = [threading.Thread(target=self.serve, args=(port, number == 0), daemon=True)
-                        for port in ports for number in range(1 + TELLERS_PER_NODE)]
+                        for port in ports for number in range(1 + tellers)]
         for thread in self.threads:
             thread.start()
 
@@ -101,13 +101,14 @@ def compare_rates(synod: Any, redis_port: int, arguments: argparse.Namespace) ->
         print(f"| {name} | {ours:,.0f} | {share:.2f} | {cost:.0f} | {theirs:,.0f} |", flush=True)
 
 
-def run_bank(system: str, ports: list[int], seconds: int) -> None:
-    bank = Bank(ports)
+def run_bank(system: str, ports: list[int], seconds: int, tellers: int) -> None:
+    bank = Bank(ports, tellers)
     time.sleep(seconds)
     bank.end()
     rates = " + ".join(f"{len(done) / seconds:,.0f}" for done in bank.transfers.values())
     times = sorted(end - begun for done in bank.transfers.values() for begun, end in done)
-    print(f"| {system} | {rates} | {times[len(times) * 99 // 100] * 1e3:.0f} | {bank.audits} |", flush=True)
+    print(f"| {system} | {tellers * len(ports)} | {rates} | {times[len(times) * 99 // 100] * 1e3:.0f} "
+          f"| {bank.audits} |", flush=True)
 
 
 def pause_after_kill(synod: Any, victim: Any) -> float:
@@ -142,9 +143,10 @@ def main() -> None:
             synod.start()
             if arguments.rounds:
                 compare_rates(synod, redis_port, arguments)
-            print("\n| bank | transfers/s of each node | p99 (ms) | audits |\n|---|---:|---:|---:|")
-            run_bank("Synod", [node.redis for node in synod.nodes], 3 * arguments.seconds)
-            run_bank("redis-server", [redis_port] * faults.NODES, 3 * arguments.seconds)
+            print("\n| bank | clients | transfers/s of each node | p99 (ms) | audits |\n|---|---:|---:|---:|---:|")
+            for tellers in (TELLERS_PER_NODE, 4 * TELLERS_PER_NODE):
+                run_bank("Synod", [node.redis for node in synod.nodes], 3 * arguments.seconds, tellers)
+                run_bank("redis-server", [redis_port] * faults.NODES, 3 * arguments.seconds, tellers)
             pauses = [pause_after_kill(synod, synod.nodes[number % faults.NODES]) for number in range(arguments.kills)]
             if pauses:
                 print(f"\npause after kill -9: median {statistics.median(pauses):.0f} ms, worst {max(pauses):.0f} ms")

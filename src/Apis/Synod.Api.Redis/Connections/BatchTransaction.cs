@@ -41,6 +41,10 @@ internal sealed class BatchTransaction : ICallGroup
 
     public Retry Retry { get; private set; }
 
+    /// <summary>The other failures concern only one of the commands, or only their sum, and nothing is done.</summary>
+    public static bool ConcernsAll(RegisterFailure failure) =>
+        failure is RegisterFailure.Unknown or RegisterFailure.NoQuorum or RegisterFailure.NotServing;
+
     private int CountFitting(out List<KeySequence> sequences)
     {
         var byKey = new Dictionary<ReadOnlyMemory<byte>, KeySequence>(Calls.Count, KeyComparer.Instance);
@@ -60,11 +64,9 @@ internal sealed class BatchTransaction : ICallGroup
         return Calls.Count;
     }
 
-    /// <summary>Most failures concern only one of the commands, or only their sum.</summary>
     private void Fail(RegisterFailure failure)
     {
-        if (IsOneCommand
-            || failure is RegisterFailure.Unknown or RegisterFailure.NoQuorum or RegisterFailure.NotServing)
+        if (IsOneCommand || ConcernsAll(failure))
         {
             Calls.ForEach(call => call.TakeFailure(failure));
         }

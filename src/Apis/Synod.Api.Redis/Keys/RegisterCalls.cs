@@ -19,6 +19,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
 
     /// <summary>One <see cref="LongCall"/> runs at a time. The others wait before they lock any key.</summary>
     private readonly SemaphoreSlim _longCall = new(1);
+    private readonly ExecQueues _execs = new(node);
 
     /// <summary>Runs a command or script that reads all its keys before it writes.</summary>
     /// <param name="database">The database of the keys.</param>
@@ -62,7 +63,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
 
     public Task<ReadOnlyMemory<byte>> RunAsync(PartsCall call)
     {
-        node.Submit(call);
+        _execs.Submit(call);
         return call.Ended;
     }
 

@@ -45,7 +45,10 @@ internal sealed class ExecRun(RegisterCalls registers, ScriptCommands scripts, C
 
     private async ValueTask<ReadOnlyMemory<byte>> RunPartsAsync()
     {
-        var call = new PartsCall(_plan.List, session.Transaction.Queued, _plan.RegisterOfCommand, exec, _heavy);
+        var parts = new ExecParts(
+            _plan.List, session.Transaction.Queued, _plan.RegisterOfCommand, exec.Arguments.Protocol,
+            exec.Arguments.Now);
+        var call = new PartsCall(parts, _heavy);
         var outcome = await registers.RunAsync(call).ConfigureAwait(false);
         _heavy = call.Exceeded;
         return outcome;

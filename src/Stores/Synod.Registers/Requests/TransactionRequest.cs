@@ -38,6 +38,14 @@ public abstract class TransactionRequest : RegisterRequest
 
     /// <summary>The bytes of the keys in a commit record.</summary>
     internal long KeyBytes { get; }
+
+    /// <summary>Whether it has committed, and its writes still hold registers. It is set before the answer.</summary>
+    internal bool IsApplying { get; set; }
+
+    /// <summary>Called on the thread of the answer when <see cref="IsApplying"/> has become false again.</summary>
+    internal virtual void Applied()
+    {
+    }
 }
 
 /// <summary>

@@ -20,6 +20,7 @@ internal sealed class RunningTransaction : StepOwner
     private RegisterFailure? _failure;
     private bool _isDeclined;
     private bool _hasAnswered;
+    private bool _isApplying;
 
     /// <summary>
     /// Whether another thread has got the states. It can outlast the deadline, which then only prevents a next attempt.
@@ -88,6 +89,18 @@ internal sealed class RunningTransaction : StepOwner
         if (_coordinator.Phase == CoordinatorPhase.Ended)
         {
             Exchange.Remove(this);
+            EndApplying();
+        }
+    }
+
+    /// <summary>Tells the request that this node does no more to free its registers.</summary>
+    public void EndApplying()
+    {
+        if (_isApplying)
+        {
+            _isApplying = false;
+            Request.IsApplying = false;
+            Request.Applied();
         }
     }
 
@@ -180,6 +193,9 @@ internal sealed class RunningTransaction : StepOwner
     {
         if (_coordinator.Outcome == TransactionOutcome.Committed || _isDeclined)
         {
+            // A client that has failed meanwhile gets no second end.
+            _isApplying = _coordinator.Phase == CoordinatorPhase.Applying && _client.Place is not null;
+            Request.IsApplying = _isApplying;
             _client.End(_outcomes, hasCommitted: !_isDeclined);
             return;
         }

@@ -37,7 +37,7 @@ internal sealed class TransactionExchange
     private readonly BlockedRequests _blocked;
     private readonly UnfinishedRegisters _unfinished;
     private readonly LinkedList<ClientTransaction> _clients = [];
-    private readonly SortedSet<Ballot> _running = [];
+    private readonly SortedDictionary<Ballot, RunningTransaction> _running = [];
     private readonly SortedDictionary<Ballot, RunningRecovery> _recoveries = [];
     private readonly Queue<ClientTransaction> _delayed = new();
     private readonly Continuations _continuations = new();
@@ -122,7 +122,7 @@ internal sealed class TransactionExchange
             return;
         }
         var transaction = new RunningTransaction(this, client, serving.Context.Ballots.Next());
-        _running.Add(transaction.Id);
+        _running.Add(transaction.Id, transaction);
         transaction.Continue();
     }
 
@@ -225,7 +225,7 @@ internal sealed class TransactionExchange
             return;
         }
         var (node, waited) = (found.Transaction.Node, Now - since);
-        var isAbandoned = node == context.Self ? !_running.Contains(found.Transaction)
+        var isAbandoned = node == context.Self ? !_running.ContainsKey(found.Transaction)
             : !context.Peers.IsUp(node) || (!isAwaited ? waited >= Options.RequestTimeout * TimeoutsMax
                 : waited >= Options.RequestTimeout / 2
                     || (waited >= Options.ResendAfter && Now - context.Peers.HeardAt(node) >= Options.ResendAfter));
@@ -289,5 +289,9 @@ internal sealed class TransactionExchange
         }
         _continuations.WakeComputing();
         _continuations.Run();
+        foreach (var transaction in _running.Values)
+        {
+            transaction.EndApplying();
+        }
     }
 }

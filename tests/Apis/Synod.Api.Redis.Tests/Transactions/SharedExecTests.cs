@@ -1,0 +1,123 @@
+using System.Text;
+using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
+using Synod.Api.Redis.Tests.Registers;
+using Synod.Api.Redis.Transactions;
+using Synod.Registers;
+using Synod.Registers.Requests;
+
+namespace Synod.Api.Redis.Tests.Transactions;
+
+/// <summary>The test decides when the registers run each transaction that they have got.</summary>
+public sealed class SharedExecTests : IRegisterNode
+{
+    private readonly MemoryRegisters _registers = new(new RedisChanges(), TimeProvider.System);
+    private readonly Queue<PartsCall> _submitted = new();
+    private readonly ExecQueues _queues;
+
+    public SharedExecTests() => _queues = new(this);
+
+    string? IRegisterNode.Fault => null;
+
+    void IRegisterNode.Submit(RegisterRequest request) => _submitted.Enqueue((PartsCall)request);
+
+    [Fact]
+    public void Waiting_calls_share_a_transaction_in_their_order()
+    {
+        PartsCall[] calls = [Exec("INCR a", "INCR b"), Exec("INCR b", "INCR c"), Exec("INCR c", "INCRBY d 5")];
+
+        Assert.Equal(2, RunAll());
+        Assert.Equal(["*2 :1 :1", "*2 :2 :1", "*2 :2 :5"], calls.Select(AnswerOf));
+    }
+
+    [Fact]
+    public void Calls_on_other_keys_do_not_wait()
+    {
+        Exec("INCR a", "INCR b");
+        Exec("INCR c", "INCR d");
+
+        Assert.Equal(2, _submitted.Count);
+    }
+
+    [Fact]
+    public void The_next_transaction_begins_when_the_writes_are_applied()
+    {
+        var first = Exec("INCR a", "INCR b");
+        first.IsApplying = true;
+        RunAll();
+        Exec("INCR a", "INCR b");
+        Exec("INCR a", "INCR b");
+        Assert.Empty(_submitted);
+
+        first.Applied();
+
+        Assert.Equal(1, RunAll());
+    }
+
+    [Fact]
+    public void Each_call_that_takes_a_lock_gets_its_own_token()
+    {
+        Exec("INCR a", "INCR b");
+        PartsCall[] calls = [.. Enumerable.Range(0, 2).Select(_ => Exec("LOCK c me 1000", "DEL c", "GET b"))];
+
+        RunAll();
+
+        Assert.NotEqual(AnswerOf(calls[0]), AnswerOf(calls[1]));
+    }
+
+    [Fact]
+    public void A_refused_call_does_not_abort_the_others()
+    {
+        Exec("INCR a", "INCR b");
+        var refused = Exec("INCR a", "SETRANGE c 500000000 x");
+        var other = Exec("INCR a", "INCR b");
+
+        RunAll();
+
+        Assert.StartsWith("-EXECABORT", AnswerOf(refused), StringComparison.Ordinal);
+        Assert.Equal("*2 :2 :2", AnswerOf(other));
+    }
+
+    [Theory]
+    [InlineData(RegisterFailure.Unknown, 0)]
+    [InlineData(RegisterFailure.TooLarge, 2)]
+    public void The_calls_of_a_failed_transaction_run_again_only_if_it_is_not_done(RegisterFailure failure, int again)
+    {
+        PartsCall[] calls = [.. Enumerable.Range(0, 3).Select(_ => Exec("INCR a", "INCR b"))];
+        _registers.Submit(_submitted.Dequeue());
+
+        _submitted.Dequeue().Fail(failure);
+
+        Assert.Equal(again, RunAll());
+        Assert.All(calls, static call => Assert.True(call.Ended.IsCompleted));
+    }
+
+    private static string AnswerOf(PartsCall call)
+    {
+        Assert.True(call.Ended.IsCompleted);
+        return Encoding.UTF8.GetString(call.Ended.Result.Span).ReplaceLineEndings(" ").TrimEnd();
+    }
+
+    private PartsCall Exec(params string[] lines)
+    {
+        var commands = Array.ConvertAll(lines, static line => Command.Of(
+            2, 0, [.. line.Split(' ').Select(static word => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(word))]));
+        var list = new RegisterList();
+        var registerOf = Array.ConvertAll(commands, command => list.Add(command.Memory(1)));
+        var call = new PartsCall(new ExecParts(list, commands, registerOf, Protocol: 2, Now: 0), heavy: []);
+        _queues.Submit(call);
+        return call;
+    }
+
+    /// <returns>The number of transactions.</returns>
+    private int RunAll()
+    {
+        var count = 0;
+        while (_submitted.TryDequeue(out var call))
+        {
+            _registers.Submit(call);
+            count++;
+        }
+        return count;
+    }
+}
