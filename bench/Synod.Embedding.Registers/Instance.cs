@@ -39,6 +39,8 @@ internal static class Instance
         {
             "put" => [PutAsync],
             "count" => [CountAsync],
+            "lock" => [LockAsync],
+            "keys" => [PutKeyAsync],
             _ => [PutAsync, CountAsync, LockAsync, PutKeyAsync],
         };
 

@@ -23,7 +23,7 @@ using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => pr
 await processes.StartAsync();
 await CompareRatesAsync();
 var isExact = await CountAsync();
-await FreezeEachAsync();
+await ComparePausesAsync();
 return isExact ? 0 : 1;
 
 int ShareOf(int instance) => (InFlight + instance) / 3;
@@ -60,22 +60,36 @@ async Task<bool> CountAsync()
     return counter >= done && counter <= done + failed;
 }
 
-// The first leader of the keys leads until its turn, so one of the turns freezes a leader.
-async Task FreezeEachAsync()
+// All loads together saturate two processors, so a contended update is then slow even without a freeze.
+async Task ComparePausesAsync()
 {
-    var frozenFor = Math.Max(seconds, 3);
-    await processes.AskAsync(static _ => "pauses 1 1");
+    await processes.AskAsync(static _ => "all 1 1");
+    List<double> alone = [];
+    foreach (var load in (string[])["put", "count", "lock", "keys"])
+    {
+        alone.AddRange(await FreezeEachAsync(load));
+    }
+    Print("each load alone", alone);
+    Print("all loads at once", await FreezeEachAsync("all"));
+
+    static void Print(string title, List<double> pauses) => Console.WriteLine(
+        $"Longest pause beside a frozen instance, {title}: puts {pauses[0]:F0} ms, shared counter {pauses[1]:F0} ms, "
+        + $"locks {pauses[2]:F0} ms, IKeys {pauses[3]:F0} ms; "
+        + $"ratio {pauses[..3].Max() / pauses[3]:F2} (goal: 0.1 or less)");
+}
+
+// The first leader of the keys leads until its turn, so one of the turns freezes a leader.
+async Task<List<double>> FreezeEachAsync(string load)
+{
+    var frozenFor = Math.Max(seconds, 2);
     List<Load[]> others = [];
     for (var frozen = 0; frozen < 3; frozen++)
     {
-        var running = processes.AskAsync(_ => $"pauses {Load.LeadSeconds + frozenFor} 1");
+        var running = processes.AskAsync(_ => $"{load} {Load.LeadSeconds + frozenFor} 1");
         await Task.Delay(TimeSpan.FromSeconds(Load.LeadSeconds));
         await processes.FreezeAsync(frozen, TimeSpan.FromSeconds(frozenFor));
         others.AddRange((await running).Where((_, i) => i != frozen));
         await Task.Delay(TimeSpan.FromSeconds(1));
     }
-    var pauses = Enumerable.Range(0, 4).Select(load => others.Max(each => each[load].PauseMs)).ToList();
-    Console.WriteLine($"Longest pause beside a frozen instance: puts {pauses[0]:F0} ms, shared counter {pauses[1]:F0} "
-        + $"ms, locks {pauses[2]:F0} ms, IKeys {pauses[3]:F0} ms; "
-        + $"ratio {pauses[..3].Max() / pauses[3]:F2} (goal: 0.1 or less)");
+    return [.. others[0].Select((_, each) => others.Max(results => results[each].PauseMs))];
 }
