@@ -57,7 +57,7 @@ public sealed partial class ClockDefaultTests
         var next = LargeNotes().StartBeside<DroppingNotes>();
         var count = 0;
 
-        Step.Run(next, state => count += state.All.Values.Count(static note => note.Year > 0));
+        Step.Run(next, state => count = state.All.Values.Count(static note => note.Year > 0));
 
         Assert.Equal(LargeCount, count);
     }
@@ -72,6 +72,40 @@ public sealed partial class ClockDefaultTests
         s_season = 2;
 
         Assert.Equal(1, next.State.All.Values.Last().Season);
+    }
+
+    [Fact]
+    public void An_assigned_default_that_a_downgrade_drops_stays_through_the_writes_of_the_older_version()
+    {
+        var old = new TestState<Notes<Note>>();
+        Step.Run(old, static state => state.All["a"] = new("first"));
+        var next = old.StartBeside<DroppedSeasons>();
+        s_season = 1;
+
+        Step.Run(next, static state => state.All["a"].Season = 1);
+        Step.Run(old, static state => state.All["a"] = state.All["a"] with { Text = "second" });
+        s_season = 2;
+
+        Assert.Equal(new SeasonalNote("second") { Season = 1 }, next.State.All["a"]);
+    }
+
+    [Fact]
+    public void A_default_that_the_older_format_cannot_keep_is_refused_until_the_deployment_ends()
+    {
+        var old = new TestState<Notes<Note>>();
+        Step.Run(old, static state => state.All["a"] = new("first"));
+        var next = old.StartBeside<RebuiltSeasons>();
+        s_season = 1;
+
+        var refusal = Assert.Throws<StateFormatException>(Assign);
+        next.StopOthers();
+        Assign();
+        s_season = 2;
+
+        Assert.Contains("would lose Season", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(1, next.State.All["a"].Season);
+
+        void Assign() => Step.Run(next, static state => state.All["a"].Season = 1);
     }
 
     [Theory]
@@ -175,11 +209,23 @@ public sealed partial class ClockDefaultTests
         return attempts;
     }
 
+    private static JsonObject OnlyText(JsonNode row) => new() { ["Text"] = (string?)row["Text"] };
+
     private sealed class HalfDroppingNotes() : TypedStateMachine(NoteJson.Default)
     {
         public Table<DatedSeasonalNote> All => Table<DatedSeasonalNote>("notes", RowUpgrade.TwoWay(
             static row => row,
             static row => new JsonObject { ["Text"] = (string?)row["Text"], ["Season"] = (int)row["Season"]! }));
+    }
+
+    private sealed class DroppedSeasons() : TypedStateMachine(NoteJson.Default)
+    {
+        public Table<SeasonalNote> All => Table<SeasonalNote>("notes", RowUpgrade.TwoWay(static row => row, OnlyText));
+    }
+
+    private sealed class RebuiltSeasons() : TypedStateMachine(NoteJson.Default)
+    {
+        public Table<SeasonalNote> All => Table<SeasonalNote>("notes", RowUpgrade.TwoWay(OnlyText, OnlyText));
     }
 
     private sealed class DroppingNotes() : TypedStateMachine(NoteJson.Default)

@@ -62,7 +62,9 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
         }
         // A late row of the old format would be a misfit that searches and unique indexes no longer expect.
         depend?.Invoke(new(RowKey.Formats, format.Name));
-        var row = new Row(RowText.BytesOf(Downgrade(format, json.Stored.Parse(whole)!, version)), version);
+        var older = Downgrade(format, json.Stored.Parse(whole)!, version);
+        KeepVaryingDefaults(key, format, json.Stored.Parse(whole)!, older, version);
+        var row = new Row(RowText.BytesOf(older), version);
         var again = Read(key, row, format);
         again.Enums.ForEach(value => Enums.Add(key, value)); // The older version must see a new member of an enum.
         return json.Inferred.IsSame(again.Value, own, format.Type) ? row : throw RowFormat.NeedsNewVersion(key);
@@ -96,6 +98,28 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
             value = RowUpgrade.DowngradeOf(upgrade)!(value);
         }
         return value;
+    }
+
+    /// <summary>
+    /// A dropped value that equals today's default seems to survive the downgrade, but changes tomorrow. So it stays in
+    /// the older row, as a property that the older version does not know.
+    /// </summary>
+    private void KeepVaryingDefaults(RowKey key, RowFormat format, JsonNode own, JsonNode older, uint version)
+    {
+        var dropped = Dropped();
+        foreach (var each in dropped)
+        {
+            each.OwnerIn(older)?.TryAdd(each.Name, each.OwnerIn(own)![each.Name]?.DeepClone());
+        }
+        if (dropped.Count > 0 && Dropped() is [var lost, ..])
+        {
+            throw new StateFormatException(
+                $"{key} would lose {lost.Name} in the format that the other instances have, and the default of that "
+                + "property can change. Let the upgrade set it, or wait until all members run this version.");
+        }
+
+        List<AbsentDefault> Dropped() => AbsentDefault.AllIn(older, version, format, json)
+            .FindAll(each => each.OwnerIn(own)?.ContainsKey(each.Name) == true);
     }
 
     /// <summary>The command depends on the absence. A second write would date the shape after its first rows.</summary>

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace Synod.Contracts.Typed;
 
 /// <summary>The objects that a command of a state without the contract has.</summary>
@@ -81,12 +79,8 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         return changes;
     }
 
-    /// <summary>Counts the properties with a varying default that a row lacks.</summary>
     private int AbsentDefaultsIn(Row row, RowFormat format) =>
-        JsonPlace.AllOf(format.Upgrade(Json.Stored.Parse(row.Json)!, row.Upgrades), Json.ContractOf(format.Type))
-            .Where(static place => place.Node is JsonObject)
-            .Sum(static place => PropertyModel.AllOf(place.Contract)
-                .Count(model => place.StoredNameOf(model.Property) is null && model.HasVaryingDefault));
+        AbsentDefault.AllIn(Json.Stored.Parse(row.Json)!, row.Upgrades, format, Json).Count;
 
     /// <summary>
     /// An object does not show whether the command has assigned today's default. So its row counts as changed. If the
@@ -122,14 +116,10 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         long BytesOf(RowKey key, byte[] own) => key.Bytes + own.Length + (_before.Find(key)?.Bytes ?? 0);
     }
 
-    /// <summary>A downgrade can drop all absent properties. The command would then wait without end.</summary>
-    private bool CanBeCompleted(RowKey key, RowFormat format)
-    {
-        var version = format.WrittenVersionIn(_before);
-        var older = format.Downgrade(Json.Stored.Parse(JsonBefore(key)!)!, version);
-        var written = new Row(RowText.BytesOf(older), version);
-        return AbsentDefaultsIn(written, format) < AbsentDefaultsIn(_before.Find(key)!, format);
-    }
+    /// <summary>A type may not write the absent properties. The command would then wait without end.</summary>
+    private bool CanBeCompleted(RowKey key, RowFormat format) =>
+        AbsentDefaultsIn(new Row(JsonBefore(key)!, format.Version), format)
+        < AbsentDefaultsIn(_before.Find(key)!, format);
 
     private void NoteIfShadowing(RowKey key, RowFormat format, List<UnknownMembers>? unknown)
     {
