@@ -92,7 +92,7 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         var earlier = EarlierShapesOf(table);
         var move = new ContractMove(table, earlier, catalog is null && HasUndescribedRows(table));
         var isMove = earlier.Count > 0 || (catalog is null && RowsOf(table).Any());
-        catalog = isMove ? move.Into(catalog, written) : catalog;
+        catalog = isMove ? move.Into(catalog, written) with { HasMoved = true } : catalog;
         catalog ??= Catalog.Begin(table).UpTo(agreed);
         List<TableShape> running = [.. Running.Select(shape => shape.Find(table.Name)).OfType<TableShape>()];
         var change = new CatalogChange(isMove ? move.WithCertainDefaults() : table, running, agreed);

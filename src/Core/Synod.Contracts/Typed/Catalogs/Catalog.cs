@@ -29,6 +29,9 @@ internal sealed record Catalog(
     [JsonIgnore]
     public ValueShape[][] Formats { get; init; } = [];
 
+    /// <summary>Whether a version without the contract has had the table. That covers its kept answers.</summary>
+    public bool HasMoved { get; init; }
+
     public static RowKey KeyOf(string table) => new(RowKey.Catalogs, table);
 
     /// <summary>A catalog that knows only the upgrades and the key.</summary>

@@ -52,7 +52,7 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
         }
         CheckRunning(catalog, formats);
         AdmittedVersion[] versions = [.. catalog.Versions.TakeLast(Catalog.VersionsMax - 1), admitted];
-        return new(own.Upgrades, versions, own.Key) { Formats = [.. formats] };
+        return catalog with { Upgrades = own.Upgrades, Versions = versions, Key = own.Key, Formats = [.. formats] };
     }
 
     private static ValueShape[] Forward(UpgradeShape upgrade, ValueShape[] before) =>

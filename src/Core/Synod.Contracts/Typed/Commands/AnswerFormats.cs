@@ -10,10 +10,10 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
 {
     /// <summary>
     /// Whether the cluster has checked each change of a format since it kept the answer. Nothing has checked the time
-    /// before the declaration. A note from before the contract omits tables without upgrades, which have shapes.
+    /// before the declaration. A note from before the contract omits tables without upgrades.
     /// </summary>
     public static bool IsChecked(RowFormat format, AnswerNote note, Rows rows) =>
-        note.Names(format) || TableShape.StoredIn(rows, format.Name).Any();
+        note.Names(format) || Catalog.In(rows, format.Name) is { HasMoved: true };
 
     /// <exception cref="StateFormatException">The answer has a format that this version lacks.</exception>
     public void RefuseUnknown(byte[] answer, AnswerNote note, string what)

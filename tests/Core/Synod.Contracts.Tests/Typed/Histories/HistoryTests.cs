@@ -10,6 +10,11 @@ public sealed class HistoryTests
     [Trait("Category", "Slow")]
     public void Further_histories_follow_the_page() => Play(first: 2, count: 10);
 
+    /// <summary>In this seed, a version without the contract keeps an answer with rows, but writes none.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void An_answer_from_the_move_to_the_contract_stays_readable() => Play(first: 148, count: 1);
+
     [Fact]
     [Trait("Category", "Long")]
     public void Many_histories_follow_the_page_and_meet_each_rule() => Assert.Empty(
@@ -18,7 +23,7 @@ public sealed class HistoryTests
             "an agreed upgrade is missing", "a row has a new kind of value", "the rows have duplicates",
             "something recorded is missing", "a name is reused too early", "a converted value is indexed",
             "StateFormatException", "UniqueIndexException",
-        ]).Except(Play(first: 100, count: 80)));
+        ]).Except(Play(first: 100, count: 130)));
 
     /// <returns>The kinds of the steps.</returns>
     private static HashSet<string> Play(int first, int count)
