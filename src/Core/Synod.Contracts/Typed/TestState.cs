@@ -103,6 +103,7 @@ public sealed class TestState<T>
             throw new StateFormatException(refusal);
         }
         Array.ForEach(_machine.Schema.Indexes, index => Finish(Upkeep.Build(index)));
+        Finish(Upkeep.StoreConversions());
     }
 
     private void Finish(Upkeep.Step step)

@@ -43,6 +43,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     /// <inheritdoc cref="Registration.Delay"/>
     private string? _delay;
 
+    /// <summary>Why the last pass could not store the converted rows, or null.</summary>
+    private string? _unconverted;
+
     /// <summary>Completes when the members are known, and the indexes are built or cannot be.</summary>
     public Task Started => _started.Task;
 
@@ -103,7 +106,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
                 if (node.Host is { } host && state.Requests.Replica is not null)
                 {
                     await PassAsync(host).ConfigureAwait(false);
-                    if (Problem is not null || _delay is not null || _rows.Found is not null)
+                    if (Problem is not null || (_delay ?? _unconverted) is not null || _rows.Found is not null)
                     {
                         pause = PausePerFailure * Stopwatch.GetElapsedTime(began);
                     }
@@ -166,12 +169,18 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             return; // In a new cluster, a value could otherwise be refused for a version that never ran.
         }
         _started.TrySetResult();
+        if (problem is null)
+        {
+            // The first check ends afterwards, so a rolling deployment waits for it.
+            _unconverted = await FinishAsync(Upkeep.StoreConversions(), "storing the converted rows")
+                .ConfigureAwait(false);
+        }
         var unreadable = replica.Json.HasContract && problem is not null ? null : _rows.Run(replica, _stopping.Token);
         problem = unreadable is { IsFatal: true }
             ? new($"it cannot read a stored row of {unreadable.Table}", unreadable.Reason)
             : problem;
         _warnings ??= new(_view);
-        Report(problem, problem is null ? _warnings.FirstOf(replica, Rules, unreadable, _delay) : null);
+        Report(problem, problem is null ? _warnings.FirstOf(replica, Rules, unreadable, _delay ?? _unconverted) : null);
         await ExpireAsync(Refusal is null ? replica.Schema.Indexes : []).ConfigureAwait(false);
     }
 

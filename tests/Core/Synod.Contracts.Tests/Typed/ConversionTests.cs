@@ -30,6 +30,35 @@ public sealed partial class ConversionTests
     }
 
     [Fact]
+    public void An_edited_conversion_changes_no_row_after_its_deployment()
+    {
+        var replica = new Replica(members: 1);
+        replica.Deploy(_first, 0);
+        foreach (var key in Enumerable.Range(0, 600).Select(static number => $"{number}").Append("a"))
+        {
+            replica.Store(_first, new Entry<int>(200), key);
+        }
+        replica.StoreConversions(replica.Deploy(Version<Ledger<Entry<int>>>(Truncating), 0));
+        var edited = RowUpgrade.Convert("Cents", static old => (int)old! / 10, static now => (int)now! * 10);
+
+        var third = replica.Deploy(Version<Ledger<Entry<int>>>(edited), 0);
+
+        Assert.Equal(new Entry<int>(2), replica.Load(third));
+    }
+
+    [Fact]
+    public void A_pending_conversion_is_not_stored()
+    {
+        var replica = new Replica(members: 2);
+        replica.Deploy(_first, 0, 1);
+        replica.Store(_first, new Entry<int>(199));
+
+        replica.StoreConversions(replica.Deploy(Version<Ledger<Entry<int>>>(RowUpgrade.Lossy(Truncating)), 0));
+
+        Assert.Equal(new Entry<int>(199), replica.Load(_first));
+    }
+
+    [Fact]
     public void A_row_that_arrives_after_the_admission_loses_nothing_either()
     {
         var replica = new Replica(members: 2);

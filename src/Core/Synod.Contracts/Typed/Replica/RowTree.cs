@@ -110,6 +110,10 @@ internal sealed class RowTree
     public IEnumerable<(string Key, Row Row)> WrittenAfter(ulong revision) =>
         RowsIn(node => node._totals.Newest > revision).Where(entry => entry.Row.Stamp > revision);
 
+    /// <summary>The rows whose format has fewer upgrades.</summary>
+    public IEnumerable<(string Key, Row Row)> OlderThan(int upgrades) =>
+        RowsIn(node => node.UpgradesMin < upgrades).Where(entry => entry.Row.Upgrades < upgrades);
+
     /// <summary>The rows that another version of this tree lacks. It skips what the two share.</summary>
     public IEnumerable<(string Key, Row Row)> Except(RowTree other) =>
         RowsIn(node => !other.Has(node)).Where(entry => !ReferenceEquals(other.Find(entry.Key), entry.Row));

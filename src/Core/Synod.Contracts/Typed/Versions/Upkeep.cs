@@ -26,21 +26,27 @@ internal static class Upkeep
     /// <remarks>It must follow <see cref="Register"/>. Otherwise another member would drop the index.</remarks>
     public static Step Build(DeclaredIndex index) => new(nameof(Build), work =>
     {
-        var (format, misfits) = (index.Format, index.MisfitsIn(work.Rows).Take(RowsMax).ToList());
-        var bytes = 0;
-        foreach (var key in index.CanRewriteIn(work.Rows) ? misfits : [])
+        var misfits = index.MisfitsIn(work.Rows).Take(RowsMax).ToList();
+        if (index.CanRewriteIn(work.Rows))
         {
-            var place = new RowKey(format.Table, key);
-            if (bytes < BytesMax && work.TryGet<object>(place, format, out var value))
-            {
-                work.Set(place, value, format);
-                bytes += place.Bytes + work.Rows.Find(place)!.Bytes;
-            }
+            Rewrite(work, index.Format, misfits);
         }
         var definition = new RowKey(RowKey.Indexes, index.Definition.Name);
         if (misfits.Count == 0 && work.Find(definition) is null)
         {
             work.Put(definition, ShapeJson.RowOf(index.Definition));
+        }
+    });
+
+    /// <summary>
+    /// Stores the results of the conversions that all members have. No catalog notices an edited function, so a row
+    /// that still needed one would change its value with the edit.
+    /// </summary>
+    public static Step StoreConversions() => new(nameof(StoreConversions), static work =>
+    {
+        if (work.Schema.Formats.FirstOrDefault(format => UnconvertedIn(work, format).Any()) is { } first)
+        {
+            Rewrite(work, first, UnconvertedIn(work, first).Take(RowsMax));
         }
     });
 
@@ -74,6 +80,34 @@ internal static class Upkeep
             bytes += place.Bytes;
         }
     });
+
+    /// <summary>While an upgrade is pending, a write would take its way back, which can lose data on purpose.</summary>
+    private static IEnumerable<string> UnconvertedIn(UnitOfWork work, RowFormat format)
+    {
+        if (!work.Json.HasContract || format.Table == RowKey.Answers
+            || format.WrittenVersionIn(work.Rows) < format.Version)
+        {
+            return [];
+        }
+        var converted = Array.FindLastIndex(format.Upgrades, static each => RowUpgrade.ShapeOf(each).IsFunction) + 1;
+        return work.Rows.Of(format.Table).OlderThan(converted).Select(static entry => entry.Key)
+            .Where(key => (format.Part ?? key) == key);
+    }
+
+    /// <summary>Writes as many of these rows again as fit into a transaction.</summary>
+    private static void Rewrite(UnitOfWork work, RowFormat format, IEnumerable<string> keys)
+    {
+        var bytes = 0;
+        foreach (var key in keys.TakeWhile(_ => bytes < BytesMax))
+        {
+            var place = new RowKey(format.Table, key);
+            if (work.TryGet<object>(place, format, out var value))
+            {
+                work.Set(place, value, format);
+                bytes += place.Bytes + work.Rows.Find(place)!.Bytes;
+            }
+        }
+    }
 
     private static long TimeOf(string member, Rows rows) =>
         rows.Find(new(RowKey.Clocks, member)) is { } report ? ShapeJson.ReadNumber(report) : 0;

@@ -127,6 +127,10 @@ internal sealed class History
         }
         _cluster.Start(other, _cluster.Versions[other]); // Its upkeep runs again after each registration.
         Work(_random.Next(6));
+        if (_cluster.Model.IsRunning(member) && _random.Next(2) == 0)
+        {
+            _cluster.StoreConversions(member);
+        }
         return _cluster.Model.IsRunning(member);
     }
 

@@ -79,6 +79,14 @@ internal sealed class JudgedCluster
         CheckMembers();
     }
 
+    /// <summary>The model has no such step, because no version may notice it.</summary>
+    public void StoreConversions(int member)
+    {
+        _trace.Add($"conversions: on member {member}");
+        _replica.StoreConversions(Versions[member].State);
+        CheckMembers();
+    }
+
     /// <summary>Imports an export into a new cluster, and into this one after the loss of its rows.</summary>
     public void ExportAndImport(int member)
     {

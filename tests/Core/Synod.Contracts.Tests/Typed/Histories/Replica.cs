@@ -44,11 +44,14 @@ internal sealed class Replica(int members)
         return registration.Refusal;
     }
 
+    /// <summary>A later part of that pass. Commands run before it too.</summary>
+    public void StoreConversions(TypedStateMachine version) => Finish(version, Upkeep.StoreConversions());
+
     private void Finish(TypedStateMachine version, Upkeep.Step step)
     {
         for (var round = 0; step.IsDue(version, Rows); round++)
         {
-            Assert.True(round < 5, $"{step.Name} does not end.");
+            Assert.True(round < 10, $"{step.Name} does not end.");
             Assert.Null(Execute(version, step).Error);
         }
     }
