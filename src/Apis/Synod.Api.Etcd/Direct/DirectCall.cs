@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Protocol.Etcd.Http2;
 
 namespace Synod.Api.Etcd.Direct;
 
@@ -70,6 +71,11 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         {
             Keep(data);
             data = _request.Written;
+        }
+        if (admitted.BodyLength is { } declared && (isLast ? data.Length != declared : data.Length > declared))
+        {
+            owner.Reset(this, Http2Error.Protocol); // RFC 9113, §8.1.1
+            return;
         }
         var bytesMax = service.Options.MessageBytesMax;
         var verdict = GrpcFrame.Judge(data, data.Length, bytesMax, out var length);

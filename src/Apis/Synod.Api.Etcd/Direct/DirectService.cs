@@ -16,7 +16,7 @@ internal sealed record DirectMethod(GrpcMethod Method, ParseRequest<IStoreCall> 
 }
 
 /// <summary>A call that was admitted and counts as open.</summary>
-internal readonly record struct AdmittedCall(DirectMethod Method, Caller Caller, TimeSpan? Timeout);
+internal readonly record struct AdmittedCall(DirectMethod Method, Caller Caller, TimeSpan? Timeout, long? BodyLength);
 
 /// <summary>The parts of the API that the direct calls of all connections share.</summary>
 internal sealed record DirectService(
@@ -47,7 +47,7 @@ internal sealed record DirectService(
             return null;
         }
         method.Method.CountStart();
-        return new AdmittedCall(method, caller, timeout);
+        return new AdmittedCall(method, caller, timeout, head.Rules.BodyLength);
     }
 
     private static bool TryReadTimeout(RequestHead head, out TimeSpan? timeout)

@@ -40,6 +40,9 @@ internal struct FieldRules
 
     public bool IsMalformed { get; private set; }
 
+    /// <summary>The value of <c>content-length</c>, or null.</summary>
+    public long? BodyLength { get; private set; }
+
     public readonly bool IsTooLarge => _bytes > BytesMax || _fields > FieldsMax;
 
     /// <summary>Whether the block is valid as trailers, which have no pseudo-header fields.</summary>
@@ -52,6 +55,11 @@ internal struct FieldRules
         _fields++;
         var unique = UniqueOf(name);
         var isPseudo = name.StartsWith((byte)':');
+        if (unique == UniqueField.ContentLength
+            && long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var length))
+        {
+            BodyLength = length;
+        }
         IsMalformed |= (_seen & unique) != 0
             || (isPseudo ? unique == UniqueField.None || _hasRegularField : !IsValidRegular(name, value, unique))
             // The host accepts every authority, see AuthorityDecoding.
@@ -69,9 +77,8 @@ internal struct FieldRules
         : name.SequenceEqual("content-length"u8) ? UniqueField.ContentLength
         : UniqueField.None;
 
-    private static bool IsValidRegular(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, UniqueField unique) =>
-        unique == UniqueField.ContentLength
-            ? long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _)
+    private readonly bool IsValidRegular(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, UniqueField unique) =>
+        unique == UniqueField.ContentLength ? BodyLength is not null
         : name.SequenceEqual("te"u8) ? value.SequenceEqual("trailers"u8)
         : !name.IsEmpty && !name.ContainsAnyExcept(s_nameBytes) && !name.SequenceEqual("connection"u8);
 

@@ -139,10 +139,9 @@ internal sealed class RequestHead : IHeaderSink
         : name.SequenceEqual("token"u8) || name.SequenceEqual("authorization"u8) ? Known.Token
         : null;
 
-    /// <summary>False for fields that need the checks of Kestrel (RFC 9113, §8.1.1 and §8.2.2).</summary>
+    /// <summary>False for fields that need the checks of Kestrel (RFC 9113, §8.2.2).</summary>
     private static bool CanIgnore(ReadOnlySpan<byte> name) =>
-        !name.StartsWith((byte)':') && !name.SequenceEqual("content-length"u8)
-        && !name.EndsWith("connection"u8) && !name.SequenceEqual("keep-alive"u8)
+        !name.StartsWith((byte)':') && !name.EndsWith("connection"u8) && !name.SequenceEqual("keep-alive"u8)
         && !name.SequenceEqual("transfer-encoding"u8) && !name.SequenceEqual("upgrade"u8);
 
     // A value follows its name, so it never starts at 0.

@@ -46,12 +46,27 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
     }
 
     [Theory]
+    [InlineData(0, 1)]
+    [InlineData(-1, 0)]
+    [InlineData(1, 0)]
+    public void A_call_with_a_length_is_direct_and_runs_only_if_that_is_right(int error, int writes)
+    {
+        var put = PutOf("k", []);
+        var length = FormattableString.Invariant($"{put.Length + error}");
+        _frames.Call(1, _frames.Block(PutPath, more: ("content-length", length)), put);
+        _splitter.FromClient(_frames.Take());
+        WaitForCalls();
+        Assert.Equal(
+            writes == 0 ? FrameType.RstStream : FrameType.Headers, Parse(_splitter.ToClient.Written)[0].Header.Type);
+        Assert.Equal((0, writes), (_splitter.ToKestrel.Length, _node.Writes));
+    }
+
+    [Theory]
     [InlineData("grpc-timeout", "")]
     [InlineData("grpc-timeout", "1234567890S")]
     [InlineData("token", "not.valid")]
     [InlineData("authorization", "Bearer not.valid")]
     [InlineData("hasleader", "true")]
-    [InlineData("content-length", "1")]
     public void Kestrel_decides_about_a_call_that_might_be_refused(string name, string value)
     {
         _node.LoseLeader();
