@@ -23,9 +23,14 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     [InlineData(53)]
     [InlineData(90)]
+    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
+        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
+
+    [Theory]
+    [Trait("Category", "Long")]
     [InlineData(127)]
     [InlineData(164)]
-    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
+    public void The_last_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
         TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
 
     [Fact]
