@@ -28,6 +28,8 @@ internal static class HostedApis
         keys.Observer.MemberListChanged += () => members.Learned(keys.Service.Members);
         var metrics = parts.Add(new OpenParts()); // They outlast the server, which reads them.
         var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
+        var checks = parts.Add(new Loops(life.Context.Machine, e => life.Context.Fault.ThreadFailed("checks", e)));
+        http.RepeatShort = checks.RepeatShort;
         var (groups, registers) = (new GroupNodes(life.Stores), RegistersOf(life));
         var own = metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope));
         own.AddShares(limits.Ledger);

@@ -1,3 +1,5 @@
+using Synod.Hosting.Http;
+
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>Cancels a token when a condition has held for a while, and has a new token once it has ended.</summary>
@@ -9,17 +11,23 @@ internal sealed class LastingCondition : IDisposable
     private readonly Func<bool> _holds;
     private readonly TimeSpan _grace;
     private readonly TimeProvider _time;
-    private readonly ITimer _timer;
+    private readonly ITimer? _timer;
     private CancellationTokenSource _source = new();
     private long? _since;
 
-    public LastingCondition(Func<bool> holds, TimeSpan grace, TimeProvider time)
+    public LastingCondition(Func<bool> holds, TimeSpan grace, HttpHost host)
     {
         _holds = holds;
         _grace = grace;
-        _time = time;
-        _timer = time.CreateTimer(
-            static self => ((LastingCondition)self!).Check(), this, CheckInterval, CheckInterval);
+        _time = host.Time;
+        if (host.RepeatShort is { } repeat)
+        {
+            repeat(CheckInterval, Check);
+        }
+        else
+        {
+            _timer = _time.CreateTimer(_ => Check(), null, CheckInterval, CheckInterval);
+        }
     }
 
     public CancellationToken Token
@@ -38,7 +46,7 @@ internal sealed class LastingCondition : IDisposable
         }
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _timer?.Dispose();
 
     private void Check()
     {

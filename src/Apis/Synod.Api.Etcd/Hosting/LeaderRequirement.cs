@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Etcd.Protocol;
+using Synod.Hosting.Http;
 using Synod.KeyValue;
 using Synod.Paxos;
 
@@ -10,19 +11,19 @@ namespace Synod.Api.Etcd.Hosting;
 /// metadata <c>hasleader: true</c> ends when there has been no leader for <see cref="EtcdApiOptions.LeaderLossGrace"/>,
 /// even with a request in progress. A call that waits for events ends when this member has stalled for that time.
 /// </summary>
-internal sealed class LeaderRequirement(INode node, EtcdApiOptions options, TimeProvider time) : IDisposable
+internal sealed class LeaderRequirement(INode node, EtcdApiOptions options, HttpHost host) : IDisposable
 {
     /// <summary>The name of the metadata.</summary>
     public const string Header = "hasleader";
 
     private readonly LastingCondition _loss =
-        new(() => node.Status.Leader == NodeId.None, options.LeaderLossGrace, time);
+        new(() => node.Status.Leader == NodeId.None, options.LeaderLossGrace, host);
 
     /// <summary>Without another leader, the clients would gain nothing by a move.</summary>
     private readonly LastingCondition _stall = new(
         () => options.IsStalled() && node.Status is var status && status.Leader != NodeId.None
             && status.Leader != status.Self,
-        options.LeaderLossGrace, time);
+        options.LeaderLossGrace, host);
 
     /// <summary>The status of a call that ends because there is no leader.</summary>
     public static GrpcStatus Refusal => EtcdErrors.NoLeader;

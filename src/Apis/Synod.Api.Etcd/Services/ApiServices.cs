@@ -42,7 +42,7 @@ internal sealed class ApiServices : IDisposable
         var renewals = new LeaseRenewals(node, time);
         var refusals = host.RefusalsOf("etcd");
         var granted = new GrantedClaims();
-        _leader = new LeaderRequirement(node, options, time);
+        _leader = new LeaderRequirement(node, options, host);
         var streams = new WatchStreams(node, identity, options, time, logger);
         DirectMethod[] direct =
         [

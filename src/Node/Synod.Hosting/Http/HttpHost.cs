@@ -106,6 +106,9 @@ public sealed class HttpHost : IAsyncDisposable
     /// <summary>Reads the clients of APIs that run inline. Set it before adding them.</summary>
     internal SocketPoller? Poller { get; set; }
 
+    /// <summary>Repeats a check in the wake-ups of the node; null without a node. Set it before adding APIs.</summary>
+    internal Action<TimeSpan, Action>? RepeatShort { get; set; }
+
     /// <summary>Pages that belong to no API, by path. Add them before the start.</summary>
     internal Dictionary<string, PlainPage> NodePages { get; } = [];
 

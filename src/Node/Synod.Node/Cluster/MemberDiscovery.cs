@@ -172,20 +172,24 @@ internal sealed class MemberDiscovery(
         Dictionary<NodeUrl, Task> asking = [];
         while (true)
         {
-            await _machine.DelayAsync(AskClosedPortEvery, stop);
+            await _machine.PollAsync(AskClosedPortEvery, () => asking.Count > 0 || PeersToAsk(node, links).Any(), stop);
             foreach (var (url, ended) in asking.Where(static pair => pair.Value.IsCompleted).ToList())
             {
                 asking.Remove(url);
                 await ended;
             }
-            var absent = _board!.List?.Members.Where(m => m.Id != self.Id && !links.IsUp(m.Id, PeerLane.Control));
-            var peers = ClusterInquiry.AddressesOf(absent ?? [])
-                .Concat(node.Status.Leader == NodeId.None ? inquiry.InitialPeersBeside(_board.List) : []);
-            foreach (var peer in peers.Where(peer => !asking.ContainsKey(peer.PeerUrl)))
+            foreach (var peer in PeersToAsk(node, links).Where(peer => !asking.ContainsKey(peer.PeerUrl)))
             {
                 asking[peer.PeerUrl] = AskAsync(peer, stop);
             }
         }
+    }
+
+    private IEnumerable<ClusterMember> PeersToAsk(StateMachineNode node, IMemberLinks links)
+    {
+        var absent = _board!.List?.Members.Where(m => m.Id != self.Id && !links.IsUp(m.Id, PeerLane.Control));
+        return ClusterInquiry.AddressesOf(absent ?? [])
+            .Concat(node.Status.Leader == NodeId.None ? inquiry.InitialPeersBeside(_board.List) : []);
     }
 
     private async Task AskAsync(ClusterMember peer, CancellationToken stop)
