@@ -12,6 +12,9 @@ namespace Synod.Api.Redis.Transactions;
 internal sealed record ExecParts(
     RegisterList List, IReadOnlyList<Command> Commands, IReadOnlyList<int> RegisterOf, int Protocol, long Now)
 {
+    /// <summary>A copy, because the connection clears its list on another thread when its call has ended.</summary>
+    public IReadOnlyList<Command> Commands { get; } = [.. Commands];
+
     /// <summary>Several without watches, one after the other. At the time of the last one, all were waiting.</summary>
     public static ExecParts Join(List<ExecParts> all)
     {

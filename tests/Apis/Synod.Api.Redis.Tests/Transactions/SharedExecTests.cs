@@ -30,6 +30,20 @@ public sealed class SharedExecTests : IRegisterNode
         Assert.Equal(["*2 :1 :1", "*2 :2 :1", "*2 :2 :5"], calls.Select(AnswerOf));
     }
 
+    /// <summary>The thread of a connection discards its commands as soon as its call has ended.</summary>
+    [Fact]
+    public void A_connection_that_continues_at_once_does_not_shift_the_answers_of_the_others()
+    {
+        Exec("INCR a", "INCR b");
+        List<Command> queued = [];
+        Exec(queued, "INCR a", "INCR b").WhenEnded = queued.Clear;
+        var last = Exec("INCR a", "INCRBY c 7");
+
+        RunAll();
+
+        Assert.Equal("*2 :3 :7", AnswerOf(last));
+    }
+
     [Fact]
     public void Calls_on_other_keys_do_not_wait()
     {
@@ -98,13 +112,16 @@ public sealed class SharedExecTests : IRegisterNode
         return Encoding.UTF8.GetString(call.Ended.Result.Span).ReplaceLineEndings(" ").TrimEnd();
     }
 
-    private PartsCall Exec(params string[] lines)
+    private PartsCall Exec(params string[] lines) => Exec([], lines);
+
+    private PartsCall Exec(List<Command> queued, params string[] lines)
     {
         var commands = Array.ConvertAll(lines, static line => Command.Of(
             2, 0, [.. line.Split(' ').Select(static word => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(word))]));
+        queued.AddRange(commands);
         var list = new RegisterList();
         var registerOf = Array.ConvertAll(commands, command => list.Add(command.Memory(1)));
-        var call = new PartsCall(new ExecParts(list, commands, registerOf, Protocol: 2, Now: 0), heavy: []);
+        var call = new PartsCall(new ExecParts(list, queued, registerOf, Protocol: 2, Now: 0), heavy: []);
         _queues.Submit(call);
         return call;
     }
