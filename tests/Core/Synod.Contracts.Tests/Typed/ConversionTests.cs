@@ -47,6 +47,20 @@ public sealed partial class ConversionTests
     }
 
     [Fact]
+    public void A_conversion_without_the_contract_reads_the_result_of_its_way_back_as_stored_json()
+    {
+        var replica = new Replica(members: 2);
+        var first = replica.Deploy(Version<OlderLedger<Entry<int>>>(), 0, 1);
+        replica.Store(first, new Entry<int>(1));
+        var widening = RowUpgrade.Convert("Cents", static old => (long)old! * 10, static now => (int)now! / 10);
+        var second = replica.Deploy(Version<OlderLedger<Entry<long>>>(widening), 0);
+
+        replica.Store(second, new Entry<long>(20));
+
+        Assert.Equal(new Entry<int>(2), replica.Load(first));
+    }
+
+    [Fact]
     public void A_pending_conversion_is_not_stored()
     {
         var replica = new Replica(members: 2);

@@ -7,9 +7,10 @@ namespace Synod.Contracts.Typed;
 /// <param name="Name">The name of the property in the JSON.</param>
 internal sealed record AbsentDefault(JsonNode Owner, string Name)
 {
-    public static List<AbsentDefault> AllIn(JsonNode row, uint version, RowFormat format, StateJson json) =>
+    public static List<AbsentDefault> AllIn(Row row, RowFormat format, StateJson json) =>
     [
-        .. from place in JsonPlace.AllOf(format.Upgrade(row.DeepClone(), version), json.ContractOf(format.Type))
+        .. from place in JsonPlace.AllOf(
+            format.Upgrade(json.Stored.Parse(row.Json)!, row.Upgrades), json.ContractOf(format.Type))
            where place.Node is JsonObject
            from model in PropertyModel.AllOf(place.Contract)
            where place.StoredNameOf(model.Property) is null && model.HasVaryingDefault

@@ -118,7 +118,7 @@ internal sealed class InferredCodec(Rows rows, StateJson json, Func<RowKey, Row?
                 + "property can change. Let the upgrade set it, or wait until all members run this version.");
         }
 
-        List<AbsentDefault> Dropped() => AbsentDefault.AllIn(older, version, format, json)
+        List<AbsentDefault> Dropped() => AbsentDefault.AllIn(new(RowText.BytesOf(older), version), format, json)
             .FindAll(each => each.OwnerIn(own)?.ContainsKey(each.Name) == true);
     }
 

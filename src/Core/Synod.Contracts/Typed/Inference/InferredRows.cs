@@ -79,8 +79,7 @@ internal sealed class InferredRows(Rows before, StateJson json, StateSchema sche
         return changes;
     }
 
-    private int AbsentDefaultsIn(Row row, RowFormat format) =>
-        AbsentDefault.AllIn(Json.Stored.Parse(row.Json)!, row.Upgrades, format, Json).Count;
+    private int AbsentDefaultsIn(Row row, RowFormat format) => AbsentDefault.AllIn(row, format, Json).Count;
 
     /// <summary>
     /// An object does not show whether the command has assigned today's default. So its row counts as changed. If the
