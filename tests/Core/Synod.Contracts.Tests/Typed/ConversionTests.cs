@@ -46,6 +46,24 @@ public sealed partial class ConversionTests
         Assert.Equal(new Entry<int>(2), replica.Load(third));
     }
 
+    [Theory]
+    [InlineData(1, 200_000, 900_000)]
+    [InlineData(5, 120_000, 120_000)]
+    [InlineData(50, 5_000, 18_000)]
+    public void Converted_rows_are_stored_in_steps_that_fit(int growth, int firstLength, int secondLength)
+    {
+        var replica = new Replica(members: 1);
+        var first = replica.Deploy(Version<Ledger<Tagged>>(), 0);
+        replica.Store(first, new Tagged(1) { Tags = [new('x', firstLength)] }, "a");
+        replica.Store(first, new Tagged(2) { Tags = [new('x', secondLength)] }, "b");
+        var repeating = RowUpgrade.Convert(
+            "Tags[]", old => new string('x', $"{old}".Length * growth), now => $"{now}"[..($"{now}".Length / growth)]);
+
+        replica.StoreConversions(replica.Deploy(Version<Ledger<Tagged>>(repeating), 0));
+
+        Assert.Empty(replica.Rows.Of("entries").OlderThan(1));
+    }
+
     [Fact]
     public void A_conversion_without_the_contract_reads_the_result_of_its_way_back_as_stored_json()
     {

@@ -16,7 +16,7 @@ internal static class Upkeep
     /// <summary>The most rows that one step converts or removes.</summary>
     private const int RowsMax = 256;
 
-    /// <summary>A step takes no further row after this many bytes, so that it fits into a transaction.</summary>
+    /// <summary>About the most bytes of a step with several rows, so that it fits into a transaction.</summary>
     private const int BytesMax = TransactionBuilder.WritesBytesMax / 4;
 
     /// <inheritdoc cref="Registration"/>
@@ -97,14 +97,25 @@ internal static class Upkeep
     /// <summary>Writes as many of these rows again as fit into a transaction.</summary>
     private static void Rewrite(UnitOfWork work, RowFormat format, IEnumerable<string> keys)
     {
+        // A command could store each row that it reads, so a separate read measures the next one.
+        var reading = new UnitOfWork(work.Rows, work.Machine, isReadOnly: true);
         var bytes = 0;
-        foreach (var key in keys.TakeWhile(_ => bytes < BytesMax))
+        foreach (var key in keys)
         {
             var place = new RowKey(format.Table, key);
-            if (work.TryGet<object>(place, format, out var value))
+            if (!reading.TryGet<object>(place, format, out var value))
             {
-                work.Set(place, value, format);
-                bytes += place.Bytes + work.Rows.Find(place)!.Bytes;
+                continue;
+            }
+            var isFirst = bytes == 0;
+            bytes += place.Bytes + Math.Max(reading.Find(place)!.Bytes, work.Json.Write(value, format.Type).Length);
+            if (bytes > BytesMax && !isFirst)
+            {
+                return;
+            }
+            if (work.TryGet<object>(place, format, out var held))
+            {
+                work.Set(place, held, format);
             }
         }
     }
