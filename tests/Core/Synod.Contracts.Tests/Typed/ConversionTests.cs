@@ -79,6 +79,19 @@ public sealed partial class ConversionTests
     }
 
     [Fact]
+    public void A_rename_before_the_move_to_the_contract_does_not_give_a_kept_answer_a_default()
+    {
+        var first = new TestState<OlderDesk<Entry<int>>>();
+        first.Execute(new Offer<Entry<int>>(), "id");
+        var renamed = first.StartBeside<OlderDesk<Summed>>();
+        renamed.StopOthers();
+        var moved = renamed.StartBeside<Desk<Summed>>();
+        moved.StopOthers();
+
+        Assert.Throws<StateFormatException>(() => moved.Execute(new Offer<Summed>(), "id"));
+    }
+
+    [Fact]
     public void A_pending_conversion_is_not_stored()
     {
         var replica = new Replica(members: 2);
@@ -228,6 +241,25 @@ public sealed partial class ConversionTests
         public Table<Entry<int>> Entries => Table<Entry<int>>("entries", Truncating);
     }
 
+    private sealed class OlderDesk<T>() : TypedStateMachine(PayJson.Default)
+        where T : notnull
+    {
+        public Table<T> Entries => Table<T>("entries");
+    }
+
+    private sealed class Desk<T>() : ContractState(PayJson.Default)
+        where T : notnull
+    {
+        public Table<T> Entries => Table<T>("entries");
+    }
+
+    private sealed record Summed(int Sum = 0) : OpenRecord;
+
+    private sealed record Offer<T> : ICommand<TypedStateMachine, T>
+    {
+        public T Apply(TypedStateMachine state) => (T)(object)new Entry<int>(199);
+    }
+
     private sealed record Quote(int Cents) : ICommand<TypedStateMachine, Entry<int>>
     {
         public Entry<int> Apply(TypedStateMachine state) => new(Cents);
@@ -246,5 +278,7 @@ public sealed partial class ConversionTests
     [JsonSerializable(typeof(Pay<Entry<int>>)), JsonSerializable(typeof(Pay<Entry<long>>))]
     [JsonSerializable(typeof(Pay<Dictionary<string, int>>)), JsonSerializable(typeof(Pay<Dictionary<string, long>>))]
     [JsonSerializable(typeof(Pay<Money>)), JsonSerializable(typeof(Quote))]
+    [JsonSerializable(typeof(Offer<Entry<int>>)), JsonSerializable(typeof(Offer<Summed>))]
+    [JsonSerializable(typeof(Summed))]
     private sealed partial class PayJson : JsonSerializerContext;
 }

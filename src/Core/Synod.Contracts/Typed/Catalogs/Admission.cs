@@ -90,9 +90,11 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         }
         var catalog = Catalog.In(rows, table.Name);
         var earlier = EarlierShapesOf(table);
-        var move = new ContractMove(table, earlier, catalog is null && HasUndescribedRows(table));
+        var shapes = earlier.ConvertAll(static each => each.Shape);
+        var move = new ContractMove(table, shapes, catalog is null && HasUndescribedRows(table));
         var isMove = earlier.Count > 0 || (catalog is null && RowsOf(table).Any());
-        catalog = isMove ? move.Into(catalog, written) with { HasMoved = true } : catalog;
+        var movedSince = catalog?.MovedSince ?? earlier.Min(static each => (ulong?)each.Stamp);
+        catalog = isMove ? move.Into(catalog, written) with { MovedSince = movedSince } : catalog;
         catalog ??= Catalog.Begin(table).UpTo(agreed);
         List<TableShape> running = [.. Running.Select(shape => shape.Find(table.Name)).OfType<TableShape>()];
         var change = new CatalogChange(isMove ? move.WithCertainDefaults() : table, running, agreed);
@@ -164,14 +166,17 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
     }
 
     /// <summary>The shapes without the contract that the catalog may lack, the oldest one first.</summary>
-    private List<TableShape> EarlierShapesOf(TableShape table)
+    private List<(TableShape Shape, ulong Stamp)> EarlierShapesOf(TableShape table)
     {
         var since = rows.StampOf(Catalog.KeyOf(table.Name));
         var stored = TableShape.StampedIn(rows, table.Name).Where(each => each.Stamp > since)
-            .OrderBy(static each => (each.Shape.HasRoles, each.Stamp)).Select(static each => each.Shape);
-        var announced = _others.Select(static each => each.Shape).Prepend(_before)
-            .SelectMany(static shape => shape?.Admitted ?? []);
-        return [.. stored, .. announced.Where(shape => shape.Name == table.Name && !shape.HasContract)];
+            .OrderBy(static each => (each.Shape.HasRoles, each.Stamp));
+        var announced =
+            from member in _others.Select(static each => each.Member).Prepend(members.Self)
+            from shape in InstanceShape.Of(member, rows)?.Admitted ?? []
+            where shape.Name == table.Name && !shape.HasContract
+            select (shape, rows.StampOf(new(RowKey.Instances, member)));
+        return [.. stored, .. announced];
     }
 
     private bool HasUndescribedRows(TableShape table)

@@ -29,8 +29,11 @@ internal sealed record Catalog(
     [JsonIgnore]
     public ValueShape[][] Formats { get; init; } = [];
 
-    /// <summary>Whether a version without the contract has had the table. That covers its kept answers.</summary>
-    public bool HasMoved { get; init; }
+    /// <summary>
+    /// The revision of the oldest version without the contract that the catalog has seen; null if there was none. The
+    /// answers since then are checked like rows.
+    /// </summary>
+    public ulong? MovedSince { get; init; }
 
     public static RowKey KeyOf(string table) => new(RowKey.Catalogs, table);
 

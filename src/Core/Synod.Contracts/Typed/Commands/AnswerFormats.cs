@@ -13,7 +13,7 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
     /// before the declaration. A note from before the contract omits tables without upgrades.
     /// </summary>
     public static bool IsChecked(RowFormat format, AnswerNote note, Rows rows) =>
-        note.Names(format) || Catalog.In(rows, format.Name) is { HasMoved: true };
+        note.Names(format) || Catalog.In(rows, format.Name)?.MovedSince <= note.Stamp;
 
     /// <exception cref="StateFormatException">The answer has a format that this version lacks.</exception>
     public void RefuseUnknown(byte[] answer, AnswerNote note, string what)

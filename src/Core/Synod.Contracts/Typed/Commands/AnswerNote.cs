@@ -33,6 +33,9 @@ internal sealed record AnswerNote(
     /// </summary>
     public List<(uint Value, uint Name)> Meanings { get; } = [];
 
+    /// <summary>The revision that has kept the answer. Its row has it, so it is not stored here.</summary>
+    public ulong Stamp { get; init; }
+
     public bool AreDescribed => CalculatedPaths is not null;
 
     private string ClassName => Command.Split(',', '[')[0].Split('.', '+')[^1];

@@ -78,7 +78,7 @@ internal sealed class StoredCommand<TState> : IWork
     {
         var content = kept.Json[sizeof(uint)..];
         var end = Array.IndexOf(content, (byte)0);
-        var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1));
+        var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1)) with { Stamp = kept.Stamp };
         var checksum = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json);
         var isIdentical = checksum == Checksum;
         if (!isIdentical)
