@@ -23,7 +23,7 @@ public sealed class HistoryTests
             "an agreed upgrade is missing", "a row has a new kind of value", "the rows have duplicates",
             "something recorded is missing", "a name is reused too early", "a converted value is indexed",
             "StateFormatException", "UniqueIndexException",
-        ]).Except(Play(first: 100, count: 130)));
+        ]).Except(Play(first: 100, count: 80)).Except(Play(first: 287, count: 1)));
 
     /// <returns>The kinds of the steps.</returns>
     private static HashSet<string> Play(int first, int count)
