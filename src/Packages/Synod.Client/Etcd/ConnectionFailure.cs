@@ -6,21 +6,31 @@ namespace Synod.Client.Etcd;
 /// <summary>Explains why a connection failed, and what to check about TLS.</summary>
 internal static class ConnectionFailure
 {
-    public static string Describe(Exception cause, bool usesTls, bool hasCertificate)
-    {
-        if (!usesTls && IsUnanswered(cause))
+    /// <summary>Only then is it certain that no server got the request.</summary>
+    /// <remarks>A connect timeout arrives as a cancellation with a TimeoutException inside.</remarks>
+    public static bool FailedToConnect(Exception cause) =>
+        cause is HttpRequestException
         {
-            return "it was closed without an answer; if the server uses TLS, name the certificates (--profile, "
+            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                or HttpRequestError.SecureConnectionError,
+        } || (cause is OperationCanceledException && cause.GetBaseException() is TimeoutException);
+
+    /// <summary>
+    /// A port with TLS closes a plain connection, and the exception depends on what the client did at that moment. So
+    /// the advice depends only on whether the endpoint has ever answered.
+    /// </summary>
+    public static string DescribePlain(Exception cause, bool hasAnswered) =>
+        hasAnswered || FailedToConnect(cause) || cause is OperationCanceledException
+            ? ReasonOf(cause.GetBaseException())
+            : "it was closed without an answer; if the server uses TLS, name the certificates (--profile, "
                 + "--cacert, AuthorityFile), and begin its address with https://";
-        }
+
+    public static string DescribeSecure(Exception cause, bool hasCertificate)
+    {
         var root = cause.GetBaseException();
-        var reason = root is ObjectDisposedException ? "it was closed" : root.Message;
+        var reason = ReasonOf(root);
         var advice = root switch
         {
-            // If the server closes during a write of the client, that write finds its stream disposed.
-            _ when !usesTls => root is ObjectDisposedException || IsNotHttp2(cause)
-                ? "if the server uses TLS, begin its address with https://"
-                : null,
             AuthenticationException when reason.Contains("NameMismatch", StringComparison.Ordinal) =>
                 "use an address that the server's certificate contains",
             AuthenticationException when reason.Contains("certificate chain", StringComparison.Ordinal) =>
@@ -36,14 +46,6 @@ internal static class ConnectionFailure
         return advice is null ? reason : $"{reason.TrimEnd('.')}; {advice}";
     }
 
-    /// <summary>A port with TLS closes a plain connection before the first byte of an answer.</summary>
-    private static bool IsUnanswered(Exception cause) =>
-        cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded }
-        || (IsNotHttp2(cause)
-            && cause.GetBaseException() is HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded });
-
-    /// <summary>Whether the server did not begin HTTP/2. A server that dies later gives another error.</summary>
-    private static bool IsNotHttp2(Exception? cause) =>
-        cause is HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
-        || (cause is not null && IsNotHttp2(cause.InnerException));
+    /// <summary>If the server closes during a write of the client, that write finds its stream disposed.</summary>
+    private static string ReasonOf(Exception root) => root is ObjectDisposedException ? "it was closed" : root.Message;
 }

@@ -19,6 +19,8 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
 
     private static readonly Metadata s_requiresLeader = new() { { "hasleader", "true" } };
 
+    private volatile bool _hasAnswered;
+
     public Uri Endpoint { get; } = endpoint;
 
     /// <summary>Runs before each request with its time limit, and throws to refuse it.</summary>
@@ -138,8 +140,10 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         }
         try
         {
-            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation)
+            var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation)
                 .ConfigureAwait(false);
+            _hasAnswered = true;
+            return response;
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
@@ -201,7 +205,9 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     {
         try
         {
-            return await call().ConfigureAwait(false);
+            var answer = await call().ConfigureAwait(false);
+            _hasAnswered = true;
+            return answer;
         }
         catch (RpcException exception)
         {
@@ -229,10 +235,10 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         }
         if (status.DebugException is { } cause)
         {
-            // Only if no connection was established is it certain that no server got the request.
-            var usesTls = credentials.AddressOf(Endpoint).Scheme == Uri.UriSchemeHttps;
-            var reason = ConnectionFailure.Describe(cause, usesTls, credentials.HasCertificate);
-            return FailedToConnect(cause)
+            var reason = credentials.AddressOf(Endpoint).Scheme == Uri.UriSchemeHttps
+                ? ConnectionFailure.DescribeSecure(cause, credentials.HasCertificate)
+                : ConnectionFailure.DescribePlain(cause, _hasAnswered);
+            return ConnectionFailure.FailedToConnect(cause)
                 ? Failure(StatusCode.Unavailable, RequestOutcome.NotDone, "cannot connect: " + reason)
                 : Failure(StatusCode.Unavailable, RequestOutcome.Unknown, "the connection broke: " + reason);
         }
@@ -249,14 +255,6 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
         var message = status.Detail.Length > 0 ? status.Detail : status.StatusCode.ToString();
         return new EtcdException(status.StatusCode, outcome, message);
     }
-
-    // A connect timeout arrives as a cancellation with a TimeoutException inside.
-    private static bool FailedToConnect(Exception cause) =>
-        cause is HttpRequestException
-        {
-            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
-                or HttpRequestError.SecureConnectionError,
-        } || (cause is OperationCanceledException && cause.GetBaseException() is TimeoutException);
 
     // A server validates a request and looks for a leader before it proposes the change. An error from these checks
     // therefore means that nothing was changed.
