@@ -143,7 +143,10 @@ internal sealed class SlownessWorld
         _reports.JudgeSlowDisks();
     }
 
-    /// <summary>One command of each log takes seconds on all members. They end at slightly different times.</summary>
+    /// <summary>
+    /// One command of each log takes seconds on all members. They end at slightly different times. The tree has no
+    /// clients, so it gets a session. A member without any work would show no stall, and rightly count as better.
+    /// </summary>
     private async Task SlowAllCommandsAsync()
     {
         for (var end = Now + HolderJudge.Watched; Now < end;)
@@ -157,6 +160,8 @@ internal sealed class SlownessWorld
             {
                 World.Routines.Start(() => World.Clients.SwapAsync(key, _chance.Pick(Members), key.Newest));
             }
+            var tree = Members[0].Process!.Find(NodeWorld.Tree)!;
+            World.Routines.Start(() => new TimedThing.Session(serial: 0, HolderJudge.Watched).CreateAsync(tree));
             await World.Routines.DelayAsync(length + TimeSpan.FromMilliseconds(_chance.Between(300, 7000)));
         }
     }
