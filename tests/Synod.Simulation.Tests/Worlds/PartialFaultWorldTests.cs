@@ -11,6 +11,11 @@ public sealed class PartialFaultWorldTests(ITestOutputHelper output)
     public void An_operator_can_take_the_cluster_at_its_word() =>
         TestSeeds.RunBatch(PartialFaultWorlds.PartialFaults, output);
 
+    /// <summary>All lines slow down, and a leader's window still has room for half a megabyte.</summary>
+    [Fact]
+    public void A_line_that_has_slowed_down_does_not_look_blocked() =>
+        Assert.Empty(PartialFaultWorlds.PartialFaults.Run(new SeedRun(327764431282)).Violations);
+
     [Fact]
     public void The_same_seed_gives_the_same_trace()
     {

@@ -26,6 +26,12 @@ internal sealed class SendWindow(PeerLane lane)
 
     private readonly Queue<Mark> _marks = new();
     private long _bytes = BytesMin;
+
+    /// <summary>
+    /// The window that the last confirmation alone would justify. It limits one frame, because neither end sees
+    /// progress within a frame. A link that has slowed down would otherwise look blocked until the window has shrunk.
+    /// </summary>
+    private long _frameBytes = BytesMin;
     private long _marked;
     private long _confirmed;
     private Instant _measureAt;
@@ -49,10 +55,11 @@ internal sealed class SendWindow(PeerLane lane)
     public TimeSpan NetworkQueue { get; private set; }
 
     /// <summary>The bytes from one mark to the next.</summary>
-    public int PieceBytes => (int)Math.Clamp(_bytes / 8, PieceBytesMin, PieceBytesMax);
+    public int PieceBytes => (int)Math.Clamp(_frameBytes / 8, PieceBytesMin, PieceBytesMax);
 
     /// <summary>The bytes that may be sent now, in one frame.</summary>
-    public long Room => Unconfirmed < _bytes || _marks.Count == 0 ? Math.Max(PieceBytes, _bytes - Unconfirmed) : 0;
+    public long Room =>
+        Unconfirmed < _bytes || _marks.Count == 0 ? Math.Clamp(_bytes - Unconfirmed, PieceBytes, _frameBytes) : 0;
 
     /// <summary>The bulk lane bears less delay, so its window shrinks first when both lanes fill the link.</summary>
     private TimeSpan TripMax => lane == PeerLane.Bulk
@@ -119,6 +126,7 @@ internal sealed class SendWindow(PeerLane lane)
     {
         _marks.Clear();
         (_bytes, _marked, _confirmed, _measurements, _measureAt) = (BytesMin, Sent, Sent, 0, default);
+        _frameBytes = BytesMin;
     }
 
     /// <summary>
@@ -145,6 +153,7 @@ internal sealed class SendWindow(PeerLane lane)
             // The route has changed, or other traffic fills it. Otherwise this lane would starve.
             _shortestTrip += RoundTripRise;
         }
+        _frameBytes = trip <= TripMax ? _bytes : Math.Clamp(BytesInTripMax(trip), BytesMin, _bytes);
 
         long BytesInTripMax(TimeSpan time) =>
             (long)Math.Min(BytesMax, (double)delivered * TripMax.Ticks / Math.Max(1, time.Ticks));

@@ -38,6 +38,22 @@ public sealed class PacedLaneTests
     }
 
     [Fact]
+    public void After_one_late_confirmation_a_long_frame_shows_its_progress()
+    {
+        var wire = new Wire(1000, 2);
+        wire.Near.Send(PeerLane.Data, FrameOf(1, 4 * Megabyte));
+        wire.Pass(3000);
+        wire.BytesPerSecond = 100_000;
+        wire.Near.Send(PeerLane.Data, FrameOf(2, 50_000));
+        wire.Pass(1000);
+
+        wire.Near.Send(PeerLane.Data, FrameOf(3, Megabyte));
+        wire.Pass(5000);
+
+        Assert.InRange(wire.Near.DataDelay.Progress.TotalSeconds, 4, 5);
+    }
+
+    [Fact]
     public void Lost_repeated_and_overtaking_pieces_never_mix_two_frames()
     {
         var (wire, draws) = (new Wire(100, 10), new SplitMix64(2));
