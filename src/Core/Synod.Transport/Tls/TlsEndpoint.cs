@@ -162,7 +162,9 @@ public sealed class TlsEndpoint : IDisposable
             ApplicationProtocols = protocols?.ToList(),
             EnabledSslProtocols = Settings.Versions,
             CipherSuitesPolicy = Settings.CipherSuites,
-            AllowTlsResume = false, // A resumed session does not show the intermediate certificates again.
+            // A resumed session does not show the client's intermediate certificates again. Without resumption, the
+            // runtime builds a context of OpenSSL for each connection.
+            AllowTlsResume = !isMutual,
         };
         try
         {
