@@ -33,6 +33,12 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     public void The_last_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
         TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
 
+    /// <summary>In this seed, the only member crashes again and again before its wait for a call has ended.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void An_only_member_grows_after_many_interrupted_starts() =>
+        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(800805696476, 1));
+
     [Fact]
     [Trait("Category", "Slow")]
     public void Instances_that_come_and_go_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.Discovery, output);

@@ -1,3 +1,4 @@
+using Synod.Paxos;
 using Synod.Simulation.Time;
 
 namespace Synod.Simulation.WholeNodes.Operators;
@@ -9,7 +10,14 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
 {
     private const int LengthMillisecondsMax = 2000;
 
+    /// <summary>
+    /// Each start of an only member waits five seconds for a call, which is longer than the usual pause between two
+    /// crashes. So a lone machine that has not served for this time may complete its start.
+    /// </summary>
+    private static readonly TimeSpan LoneOutageMax = TimeSpan.FromSeconds(15);
+
     private bool _isHappening;
+    private Instant _loneOutageSince;
 
     /// <summary>The part of the frames that is lost, and the part of the frames and syncs that is late.</summary>
     private (double Loss, double Spikes) _noise;
@@ -33,7 +41,12 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
         for (var pauseMax = chance.Pick([1500, 5000, 20_000]); ;)
         {
             await world.Routines.DelayAsync(chance.Between(200, pauseMax));
-            if (AreOn && world.Machines.Where(static machine => machine.IsOn).ToList() is { Count: > 0 } running)
+            var running = world.Machines.Where(static machine => machine.IsOn).ToList();
+            if (running is not [{ Process: not { IsServing: true } }])
+            {
+                _loneOutageSince = world.Scheduler.Now;
+            }
+            if (AreOn && running.Count > 0 && world.Scheduler.Now - _loneOutageSince < LoneOutageMax)
             {
                 _isHappening = true;
                 await HappenAsync(chance.Pick(running), chance.Pick(running));
