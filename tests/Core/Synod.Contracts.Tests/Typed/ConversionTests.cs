@@ -11,6 +11,9 @@ public sealed partial class ConversionTests
     private static readonly Func<JsonNode, JsonNode> Truncating =
         RowUpgrade.Convert("Cents", static old => (int)old! / 100, static now => (int)now! * 100);
 
+    private static readonly Func<JsonNode, JsonNode> Widening =
+        RowUpgrade.Convert("Cents", static old => (long)old! * 10, static now => (int)now! / 10);
+
     private readonly TypedStateMachine _first = Version<Ledger<Entry<int>>>();
 
     [Theory]
@@ -89,6 +92,65 @@ public sealed partial class ConversionTests
         moved.StopOthers();
 
         Assert.Throws<StateFormatException>(() => moved.Execute(new Offer<Summed>(), "id"));
+    }
+
+    [Fact]
+    public void An_answer_from_the_old_member_of_a_rolling_rename_gets_no_default_after_the_move()
+    {
+        var first = new TestState<OlderDesk<Entry<int>>>();
+        var renamed = first.StartBeside<OlderDesk<Summed>>();
+        first.Execute(new Offer<Entry<int>>(), "id");
+        renamed.StopOthers();
+        var moved = renamed.StartBeside<Desk<Summed>>();
+        moved.StopOthers();
+
+        Assert.Throws<StateFormatException>(() => moved.Execute(new Offer<Summed>(), "id"));
+    }
+
+    [Fact]
+    public void An_answer_from_the_old_member_of_a_rolling_deployment_keeps_the_name_of_its_enum()
+    {
+        var first = new TestState<OlderDesk<Entry<Side>>>();
+        var turned = first.StartBeside<OlderDesk<Entry<TurnedSide>>>();
+        first.Execute(new Toss<Side>(), "id");
+        turned.StopOthers();
+        var moved = turned.StartBeside<Desk<Entry<TurnedSide>>>();
+        moved.StopOthers();
+
+        Assert.Throws<StateFormatException>(() => moved.Execute(new Toss<TurnedSide>(), "id"));
+    }
+
+    [Fact]
+    public void A_pending_conversion_without_the_contract_keeps_an_answer_with_a_row()
+    {
+        var first = new TestState<OlderDesk<Entry<int>>>();
+        var second = first.StartBeside<WiderDesk>();
+
+        Assert.Equal(new Entry<long>(20), second.Execute(new WideQuote(), "id"));
+    }
+
+    [Fact]
+    public void A_conversion_without_the_contract_reads_the_result_of_the_one_before_as_stored_json()
+    {
+        var replica = new Replica(members: 1);
+        replica.Store(replica.Deploy(Version<OlderLedger<Entry<int>>>(), 0), new Entry<int>(1));
+        var scaling = RowUpgrade.Convert("Cents", static old => (int)old! * 10, static now => (int)now! / 10);
+        replica.Deploy(Version<OlderLedger<Entry<int>>>(scaling), 0);
+
+        var third = replica.Deploy(Version<OlderLedger<Entry<long>>>(scaling, Widening), 0);
+
+        Assert.Equal(new Entry<long>(100), replica.Load(third));
+    }
+
+    [Fact]
+    public void A_row_that_would_outgrow_a_transaction_stops_the_deployment()
+    {
+        var replica = new Replica(members: 1);
+        var first = replica.Deploy(Version<Ledger<Tagged>>(), 0);
+        replica.Store(first, new Tagged(1) { Tags = [new('x', 600_000)] }, "a");
+        var doubling = RowUpgrade.Convert("Tags[]", old => $"{old}{old}", now => $"{now}"[..($"{now}".Length / 2)]);
+
+        Assert.Matches(@"entries\[a\] would have \d+ bytes", replica.Start(0, Version<Ledger<Tagged>>(doubling)));
     }
 
     [Fact]
@@ -253,6 +315,34 @@ public sealed partial class ConversionTests
         public Table<T> Entries => Table<T>("entries");
     }
 
+    private sealed class WiderDesk() : TypedStateMachine(PayJson.Default)
+    {
+        public Table<Entry<long>> Entries => Table<Entry<long>>("entries", Widening);
+    }
+
+    private sealed record WideQuote : ICommand<TypedStateMachine, Entry<long>>
+    {
+        public Entry<long> Apply(TypedStateMachine state) => new(20);
+    }
+
+    private enum Side
+    {
+        Heads,
+        Tails,
+    }
+
+    private enum TurnedSide
+    {
+        Tails,
+        Heads,
+    }
+
+    private sealed record Toss<T> : ICommand<TypedStateMachine, Entry<T>>
+        where T : struct, Enum
+    {
+        public Entry<T> Apply(TypedStateMachine state) => new(Enum.Parse<T>("Heads"));
+    }
+
     private sealed record Summed(int Sum = 0) : OpenRecord;
 
     private sealed record Offer<T> : ICommand<TypedStateMachine, T>
@@ -279,6 +369,8 @@ public sealed partial class ConversionTests
     [JsonSerializable(typeof(Pay<Dictionary<string, int>>)), JsonSerializable(typeof(Pay<Dictionary<string, long>>))]
     [JsonSerializable(typeof(Pay<Money>)), JsonSerializable(typeof(Quote))]
     [JsonSerializable(typeof(Offer<Entry<int>>)), JsonSerializable(typeof(Offer<Summed>))]
-    [JsonSerializable(typeof(Summed))]
+    [JsonSerializable(typeof(Summed)), JsonSerializable(typeof(WideQuote))]
+    [JsonSerializable(typeof(Toss<Side>)), JsonSerializable(typeof(Toss<TurnedSide>))]
+    [JsonSerializable(typeof(Entry<Side>)), JsonSerializable(typeof(Entry<TurnedSide>))]
     private sealed partial class PayJson : JsonSerializerContext;
 }

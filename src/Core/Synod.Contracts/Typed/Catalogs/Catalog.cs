@@ -63,6 +63,10 @@ internal sealed record Catalog(
     public bool HasTable(int upgrades, uint checksum) =>
         Array.Exists(Versions, version => version.Upgrades == upgrades && version.Table == checksum);
 
+    /// <summary>Whether any object of any format has had a property with this name.</summary>
+    public bool HasProperty(string name) =>
+        Formats.SelectMany(static values => values).Any(value => RowPath.NameOf(value.Path) == name);
+
     public bool HasState(uint checksum) => Array.Exists(Versions, version => version.State == checksum);
 
     /// <summary>This catalog without the later upgrades, and without the versions that have them.</summary>

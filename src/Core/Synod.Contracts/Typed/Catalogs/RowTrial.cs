@@ -66,7 +66,11 @@ internal sealed class RowTrial
             {
                 RefuseUnknown(key, json, rules);
             }
-            if (format.Upgrades.Skip((int)rules.Written).Any(static each => RowUpgrade.ShapeOf(each).IsFunction))
+            if (HasConversionAfter(format, row.Upgrades))
+            {
+                RequireRoom(key, new(work.Json.Write(value, format.Type), format.Version));
+            }
+            if (HasConversionAfter(format, rules.Written))
             {
                 codec.Write(key, format, work.Json.Write(value, format.Type));
             }
@@ -94,6 +98,20 @@ internal sealed class RowTrial
                     + "before you add the unique index.");
             }
             _holders[entry] = (key, row.Stamp);
+        }
+    }
+
+    private static bool HasConversionAfter(RowFormat format, uint version) =>
+        format.Upgrades.Skip((int)version).Any(static each => RowUpgrade.ShapeOf(each).IsFunction);
+
+    /// <summary>The end of the deployment stores the converted row. If that failed, all later rows would wait.</summary>
+    private static void RequireRoom(RowKey key, Row converted)
+    {
+        if (TransactionBuilder.BytesOf([(key, converted)]) is > TransactionBuilder.WritesBytesMax and var bytes)
+        {
+            throw new StateFormatException(
+                $"{key} would have {bytes} bytes after its conversion, and the limit is "
+                + $"{TransactionBuilder.WritesBytesMax}. Split it into several rows first.");
         }
     }
 

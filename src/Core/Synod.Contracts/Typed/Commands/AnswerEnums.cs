@@ -19,13 +19,14 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
     public bool Check(byte[] answer, string what)
     {
         var kept = note.Meanings.ToLookup(static each => each.Value);
-        var own = UnguardedIn(answer).SelectMany(NamesOf).ToLookup(static each => each.Value);
+        // The names in the note count also beside a catalog, which may never have seen the version that kept them.
+        var own = ValuesIn(answer, trustsCatalogs: false).SelectMany(NamesOf).ToLookup(static each => each.Value);
         if (own.Any(names => kept.Contains(names.Key) && !names.Intersect(kept[names.Key]).Any()))
         {
             throw new StateFormatException(
                 $"{type.Name} cannot be read from {what}: an enum in it has changed.{IAnswers.Remedy}");
         }
-        return own.All(names => kept.Contains(names.Key));
+        return UnguardedIn(answer).SelectMany(NamesOf).All(name => kept.Contains(name.Value));
     }
 
     public static uint ChecksumOf(FormattableString text) =>

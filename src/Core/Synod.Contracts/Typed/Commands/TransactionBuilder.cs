@@ -96,7 +96,7 @@ internal sealed class TransactionBuilder(
     }
 
     /// <summary>A shape does not count. Otherwise a command could fit only after another one has stored it.</summary>
-    private static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
+    public static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
         change.Key.Table == RowKey.Shapes ? 0 : 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
 
     /// <summary>The state after a command, unless the command is too large or breaks a unique index.</summary>

@@ -48,11 +48,10 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         // Without a note the format is unknown, and an upgrade could convert the answer a second time.
         List<RowFormat> converted = [];
         var upgraded = note is null ? stored : Upgraded(stored, note, what, converted);
-        var hasUncheckedDefaults = converted.Exists(format => !AnswerFormats.IsChecked(format, note!, work.Rows));
         var node = RowText.Parse(upgraded);
         foreach (var each in _own.Layout.ObjectsIn(node))
         {
-            RefuseUndeclaredChange(each, note, what, hasUncheckedDefaults);
+            RefuseUndeclaredChange(each, note, what, converted);
             foreach (var name in each.Layout.Shape.IsOpen ? [] : each.UnknownNames)
             {
                 each.Members.Remove(name);
@@ -96,20 +95,31 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
 
     /// <summary>No catalog has checked the other types. After a rename, a default would replace the value.</summary>
     /// <remarks>A later declaration has added its defaults already. Only the note then shows what was absent.</remarks>
-    private void RefuseUndeclaredChange(LaidObject stored, AnswerNote? note, string what, bool hasUncheckedDefaults)
+    private void RefuseUndeclaredChange(LaidObject stored, AnswerNote? note, string what, List<RowFormat> converted)
     {
         var path = stored.Layout.Shape.Path;
-        if (Array.Find(stored.Layout.Properties, IsAbsent) is { } absent
-            && stored.UnknownNames.Find(IsData) is { } unknown)
+        foreach (var unknown in stored.UnknownNames.Where(IsData))
         {
-            throw Refusal(what, $"it has {unknown} and lacks {absent.Name}");
+            var hasUncheckedDefaults = converted.Count > 0 && !AreChecked(converted, note!, unknown);
+            if (Array.Find(stored.Layout.Properties, each => IsAbsent(each, hasUncheckedDefaults)) is { } absent)
+            {
+                throw Refusal(what, $"it has {unknown} and lacks {absent.Name}");
+            }
         }
 
-        bool IsAbsent(Layout property) =>
+        bool IsAbsent(Layout property, bool hasUncheckedDefaults) =>
             !stored.Members.ContainsKey(property.Name) || (hasUncheckedDefaults && !note!.Has(property.Shape.Path));
 
         bool IsData(string name) => note is not { AreDescribed: true } || note.Store($"{path}.{name}");
     }
+
+    /// <summary>
+    /// A version without the contract leaves no shape unless it writes a row. So a property that no catalog has comes
+    /// from a version that none has seen, whenever that has run.
+    /// </summary>
+    private bool AreChecked(List<RowFormat> formats, AnswerNote note, string property) =>
+        formats.TrueForAll(format => AnswerFormats.IsChecked(format, note, work.Rows))
+        && formats.Exists(format => Catalog.In(work.Rows, format.Name)?.HasProperty(property) == true);
 
     private void RefuseOtherUnit(byte[] answer, AnswerNote? note, string what)
     {

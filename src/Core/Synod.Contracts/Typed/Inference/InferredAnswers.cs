@@ -19,7 +19,7 @@ internal sealed class InferredAnswers(UnitOfWork work, Type type) : IAnswers
                 note.Versions.Add((format.Name, version));
             }
             var older = version == format.Version ? null : format.Downgrade(part.DeepClone(), version);
-            return older is null || JsonNode.DeepEquals(format.Upgrade(older.DeepClone(), version), part)
+            return older is null || JsonNode.DeepEquals(format.Upgrade(RowText.Reparsed(older)!, version), part)
                 || ReadsAgain(format, new(RowText.BytesOf(older), version), part)
                 ? older
                 : throw RowFormat.NeedsNewVersion($"The answer {format.Type.Name}");

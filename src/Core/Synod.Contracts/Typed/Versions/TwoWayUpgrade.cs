@@ -60,7 +60,7 @@ internal sealed class PropertyConversion(
         {
             foreach (var index in IndexesIn(owner, name))
             {
-                owner[index] = function(owner[index]?.DeepClone())?.DeepClone();
+                owner[index] = function(RowText.Reparsed(owner[index]))?.DeepClone();
             }
         }
         return row;
