@@ -139,6 +139,8 @@ def main() -> None:
             os.environ["PATH"] = f"{scratch}{os.pathsep}{os.environ['PATH']}"
         for tool, package in ("etcd", "etcd-server"), ("redis-benchmark", "redis-tools"):
             harness.need(tool, package)
+        if options.minio or options.garage:
+            harness.need("etcdctl", "etcd-client")  # Otherwise the last script would fail after minutes.
         results = [*keys(options, scratch), *registers(options), *objects(options)]
     options.results.mkdir(parents=True, exist_ok=True)
     text = table(results, options.synod)
