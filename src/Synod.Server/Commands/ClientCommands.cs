@@ -154,8 +154,8 @@ internal static class ClientCommands
             "check",
             "List what would hurt a running cluster later, each with its remedy: flags that could found a second\n" +
             "cluster, no TLS or users, certificates that end or would be refused, wrong clocks, slow disks, limits\n" +
-            "that are nearly reached, mixed versions, and members that do not answer. The exit code is 0 if nothing\n" +
-            "was found, and 1 after a finding or if the cluster could not be checked.\n\n" +
+            "that are nearly reached, missing backups, mixed versions, and members that do not answer. The exit\n" +
+            "code is 0 if nothing was found, and 1 after a finding or if the cluster could not be checked.\n\n" +
             "  synod check --endpoints 10.0.0.1:2379\n  synod check --json --ignore no_tls,no_users") { json, ignore };
         Bind(
             command,

@@ -45,7 +45,7 @@ internal static partial class Markdown
     private static string Cell(string text) =>
         WhiteSpace().Replace(text, " ").Trim().Replace("|", "\\|", StringComparison.Ordinal);
 
-    [GeneratedRegex(@"(?<code>--[a-z][\w-]*|[\w+]+://\S*[\w/]|\$[A-Z_]+)|[<*\\]")]
+    [GeneratedRegex(@"(?<code>--[a-z][\w-]*|[\w+]+://\S*[\w/]|\$[A-Z_][A-Z0-9_]*)|[<*\\]")]
     private static partial Regex CodeOrMarkup();
 
     [GeneratedRegex(@"\s+")]
