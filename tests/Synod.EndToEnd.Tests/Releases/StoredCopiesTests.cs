@@ -33,13 +33,11 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
     public Task Every_member_serves_every_object_and_the_content_regains_three_copies(int format) =>
         AssertWholeAsync(format, secondExecutable: null);
 
-    /// <summary>Format 6 has no ledger, so both versions begin one before they have heard the learners.</summary>
-    [Theory]
+    /// <summary>With format 6, the learners would count as a third release, which stops a starting member.</summary>
+    [Fact]
     [Trait("Category", "Long")]
-    [InlineData(6)]
-    [InlineData(7)]
-    public async Task The_content_regains_three_copies_beside_a_member_of_the_last_release(int format) =>
-        await AssertWholeAsync(format, await RollingUpgradeTests.LastExecutableAsync());
+    public async Task The_content_regains_three_copies_beside_a_member_of_the_last_release() =>
+        await AssertWholeAsync(7, await RollingUpgradeTests.LastExecutableAsync());
 
     private async Task AssertWholeAsync(int format, string? secondExecutable)
     {
