@@ -205,6 +205,11 @@ public sealed class ReplacementTests
                 () => Task.WhenAll(old.Select(member => DestroyAsync(tools, member))));
         });
 
+    /// <summary>In this seed, four changes follow each other for longer than the grace of the last learner.</summary>
+    [Fact]
+    public void Quick_changes_of_members_do_not_use_up_the_grace_of_a_distant_learner() =>
+        A_deployment_that_stops_all_old_instances_at_once_never_weakens_a_store(8);
+
     [Fact]
     public void The_judge_of_tolerance_finds_a_removal_before_the_addition()
     {

@@ -143,9 +143,13 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
             {
                 stranded += elapsed;
             }
+            // A distant learner seems to lag after each change of members. These moments must not add up.
+            var hasNewGrace = member.Role == MemberRole.Learner && view.List.Number != _countedUnder
+                && seen.Behind < options.Replica.ElectionTimeout;
+            var isThere = member.IsVoter ? keepsUp : view.IsReady(member);
             _members[member.Id] = seen with
             {
-                Behind = (member.IsVoter ? keepsUp : view.IsReady(member)) ? TimeSpan.Zero : seen.Behind + elapsed,
+                Behind = isThere || hasNewGrace ? TimeSpan.Zero : seen.Behind + elapsed,
                 Silent = keepsUp ? TimeSpan.Zero : seen.Silent + elapsed,
                 Stranded = stranded,
             };
