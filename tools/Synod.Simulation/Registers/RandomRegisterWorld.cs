@@ -92,7 +92,13 @@ internal static class RandomRegisterWorld
         Roughen(world, new Chance(options.Seed ^ 0x20F));
         world.Start();
         world.Faults.Start();
+        var suspensions = new SuspendedProposers(world, new Chance(options.Seed ^ 0x5059));
+        if (options is { Faults.Pauses: true, Registers.WaitingTombstonesMax: 1 })
+        {
+            suspensions.Start();
+        }
         world.Run(options.Chaos);
+        suspensions.Stop();
         world.Heal();
         new FinalProbe(world).Run();
         world.Close();
