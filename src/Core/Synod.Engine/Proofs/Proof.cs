@@ -64,6 +64,9 @@ internal sealed record LinkProof(NodeId From, LinkResult Result)
 
     /// <summary>Whether a probe has needed more than <see cref="Proof.WideLineMax"/>.</summary>
     public bool IsNarrow { get; init; }
+
+    /// <summary>Whether it has just delivered 100 Mbit/s. A probe then waits for the load, not the line.</summary>
+    public bool IsFast { get; init; }
 }
 
 /// <summary>The answer of one member. A store or link that it does not name has no proof.</summary>

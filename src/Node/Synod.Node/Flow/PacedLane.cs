@@ -26,6 +26,7 @@ internal sealed class PacedLane
     private readonly Action _wake;
     private readonly SendWindow _window;
     private readonly LaneDelay _delay;
+    private readonly LaneSpeed _speed = new();
     private readonly FrameAssembly _assembly = new();
     private readonly WaitingFrames _waiting = new();
     private readonly ByteWriter _packet = new(64);
@@ -58,6 +59,7 @@ internal sealed class PacedLane
             _waiting.Clear();
             _window.Reset();
             _delay.Reset();
+            _speed.Reset();
             _assembly.Reset();
         }
         _wake();
@@ -90,6 +92,7 @@ internal sealed class PacedLane
         lock (_gate)
         {
             var frame = _assembly.Add(piece);
+            _speed.Take(now, _assembly.Received);
             if (!piece.Bytes.IsEmpty)
             {
                 _delay.TakePiece(now, isLast: frame is not null);
@@ -114,6 +117,15 @@ internal sealed class PacedLane
         lock (_gate)
         {
             return _delay.At(now);
+        }
+    }
+
+    /// <summary>See <see cref="LaneSpeed"/>.</summary>
+    public bool ReceivesFastAt(Instant now)
+    {
+        lock (_gate)
+        {
+            return _speed.IsFastAt(now);
         }
     }
 

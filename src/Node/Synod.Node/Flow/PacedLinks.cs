@@ -36,6 +36,8 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Find(peer, lane)?.DelayAt(machine.Now) ?? default;
 
+    public bool ReceivesFast(NodeId peer, PeerLane lane) => Find(peer, lane)?.ReceivesFastAt(machine.Now) == true;
+
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
         Find(to, lane) is { } paced && frame.Length <= Limits.FrameBytesMax
             ? paced.TrySend(machine.Now, frame)

@@ -166,6 +166,7 @@ internal abstract record ProofPacket(ulong Number)
             writer.U8((byte)link.Result);
             writer.Flag(link.IsSlow);
             writer.Flag(link.IsNarrow);
+            writer.Flag(link.IsFast);
         }
         writer.Flag(proof.MayStop);
     }
@@ -188,6 +189,7 @@ internal abstract record ProofPacket(ulong Number)
             {
                 IsSlow = r.Flag(),
                 IsNarrow = r.Flag(),
+                IsFast = r.Flag(),
             });
         }
         return new Proof(member, copies, links) { MayStop = r.Flag() };

@@ -37,6 +37,23 @@ public sealed class PacedLaneTests
         Assert.InRange(wire.Near.DataDelay.Queued.TotalMilliseconds, 450, 500);
     }
 
+    [Theory]
+    [InlineData(80, false)]
+    [InlineData(120, true)]
+    public void A_lane_is_fast_for_ten_seconds_after_it_has_delivered_100_Mbit(int mbit, bool isFast)
+    {
+        var wire = new Wire(mbit, 2);
+        wire.Near.Send(PeerLane.Data, FrameOf(1, 6 * Megabyte));
+
+        wire.Pass(9000);
+        Assert.Single(wire.Far.Frames);
+        Assert.Equal(isFast, wire.Far[PeerLane.Data].ReceivesFastAt(wire.Now));
+        Assert.False(wire.Far[PeerLane.Bulk].ReceivesFastAt(wire.Now));
+
+        wire.Pass(2000);
+        Assert.False(wire.Far[PeerLane.Data].ReceivesFastAt(wire.Now));
+    }
+
     [Fact]
     public void After_one_late_confirmation_a_long_frame_shows_its_progress()
     {
