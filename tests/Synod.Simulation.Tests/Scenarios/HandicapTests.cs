@@ -58,33 +58,6 @@ public sealed class HandicapTests
     });
 
     [Fact]
-    public void An_overload_of_fast_lines_moves_no_leader() => Run(async cluster =>
-    {
-        var leader = cluster.Leader;
-        var elections = cluster.Elections;
-        cluster.Narrow(mbit: 120);
-
-        var answered = await Task.WhenAll(Enumerable.Range(0, 4)
-            .Select(_ => cluster.LoadAsync(() => leader, StoreName.Keys, 1_000_000, seconds: 14)));
-
-        Assert.InRange(answered.Average(), 0.3, 0.9);
-        Assert.Equal(elections, cluster.Elections);
-    });
-
-    [Fact]
-    public void A_leader_whose_fast_line_has_become_narrow_steps_aside() => Run(async cluster =>
-    {
-        var leader = cluster.Leader;
-        await Task.WhenAll(Enumerable.Range(0, 4)
-            .Select(_ => cluster.LoadAsync(() => leader, StoreName.Keys, 1_000_000, seconds: 2)));
-        cluster.Narrow(mbit: 2, leader);
-
-        await cluster.LoadAsync(() => leader, StoreName.Keys, 100_000, seconds: 20);
-
-        Assert.NotEqual(leader, cluster.Leader);
-    });
-
-    [Fact]
     public void Sentinels_offer_no_member_whose_disk_hangs_until_it_has_recovered() => Run(async cluster =>
     {
         var member = cluster.Members[0];

@@ -79,6 +79,9 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         && PartnersOf(other, Needed).Count(each => IsWide(other, each) && IsWide(each, other))
             > voters.Count / 2);
 
+    public bool SendsFast(NodeId member) =>
+        voters.Any(voter => verdict?.Of(voter)?.Links.Any(link => link.From == member && link.IsFast) == true);
+
     private bool IsWide(NodeId from, NodeId to) =>
         !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);
 
@@ -94,11 +97,7 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     private IEnumerable<NodeId> PartnersOf(NodeId member, Pace pace) => voters.Where(
         voter => HasOwnSteps(voter) && Carries(member, voter, pace) && Carries(voter, member, pace));
 
-    /// <summary>A load that fills a fast line would fill the lines of any other voter too.</summary>
-    private bool IsFast(NodeId from, NodeId to) =>
-        verdict!.Of(to)?.Links.Any(link => link.From == from && link.IsFast) == true;
-
-    private bool Carries(NodeId from, NodeId to, Pace pace) => IsFast(from, to) || pace switch
+    private bool Carries(NodeId from, NodeId to, Pace pace) => pace switch
     {
         Pace.Quick => verdict!.CarriesQuickly(from, to),
         Pace.Proved => verdict!.Carries(from, to),

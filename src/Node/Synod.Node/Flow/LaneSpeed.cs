@@ -2,14 +2,11 @@ using Synod.Paxos;
 
 namespace Synod.Node.Flow;
 
-/// <summary>
-/// Notices when the bytes of one lane arrive at 100 Mbit/s. A queue on such a lane comes from the load, and not from a
-/// narrow line.
-/// </summary>
+/// <summary>Notices when the bytes of one lane arrive at 50 Mbit/s or more.</summary>
 internal sealed class LaneSpeed
 {
     /// <summary>It exceeds the window of a narrow line, whose bytes can pile up and then arrive at once.</summary>
-    private const int FastBytes = 2_500_000;
+    private const int FastBytes = 1_250_000;
 
     private static readonly TimeSpan MeasuredFor = TimeSpan.FromMilliseconds(200);
 
@@ -36,5 +33,9 @@ internal sealed class LaneSpeed
     }
 
     /// <summary>A connection has ended or begun. The next one can take another route.</summary>
-    public void Reset() => (_from, _fastUntil) = (null, default);
+    public void Reset()
+    {
+        _from = null;
+        _fastUntil = default;
+    }
 }

@@ -86,7 +86,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))),
             IsNarrow = LanesFrom(peer).Any(probe => probe.Duration > Proof.WideLineMax + (2 * RoundTripTo(peer))),
-            IsFast = IsFast(peer),
+            IsFast = s_lanes.Any(lane => context.Links.Peers.ReceivesFast(peer, lane)),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
@@ -97,14 +97,6 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         // A read needs two round trips, and so does a long message on a connection that was idle.
         bool IsSlow(Probe probe, TimeSpan roundTrip) =>
             IsProved(probe) && probe.Duration > Proof.QuickStepMax + (2 * roundTrip);
-
-        // The lanes share one line, but each can be blocked alone.
-        bool IsFast(NodeId peer)
-        {
-            var areFast = Array.ConvertAll(s_lanes, lane => context.Links.Peers.ReceivesFast(peer, lane));
-            return areFast.Contains(true) && Of(peer) is LinkResult.Proved or LinkResult.Backlog
-                && LanesFrom(peer).Index().All(lane => areFast[lane.Index] || IsProved(lane.Item));
-        }
 
         CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store
             ? new CopyProof(status.Store.Number, status.Condition, ProofStep.Turn)
