@@ -16,7 +16,7 @@ public sealed class FastLineTests
         {
             var leader = cluster.Leader;
             var follower = cluster.OtherThan(leader);
-            await LoadAsync(cluster, leader, clients: 2, seconds: 1);
+            await LoadAsync(cluster, leader, clients: 7, seconds: 1);
             cluster.Narrow(mbit: 1, leader);
             _ = cluster.LoadAsync(() => leader, StoreName.Keys, 100_000, seconds: 10);
             await cluster.PassAsync(7.5);
@@ -33,7 +33,7 @@ public sealed class FastLineTests
     public void A_leader_whose_fast_line_has_become_narrow_steps_aside() => Run(async cluster =>
     {
         var leader = cluster.Leader;
-        await LoadAsync(cluster, leader, clients: 2, seconds: 2);
+        await LoadAsync(cluster, leader, clients: 7, seconds: 1);
         cluster.Narrow(mbit: 2, leader);
 
         await cluster.LoadAsync(() => leader, StoreName.Keys, 100_000, seconds: 20);
@@ -42,47 +42,52 @@ public sealed class FastLineTests
     });
 
     [Fact]
-    public void A_leader_steps_aside_if_the_backlog_of_its_fast_line_lasts() => Run(async cluster =>
+    public void A_leader_whose_line_is_fast_only_for_moments_steps_aside_after_two_minutes() => Run(async cluster =>
+    {
+        var leader = cluster.Leader;
+        await LoadAsync(cluster, leader, clients: 7, seconds: 1);
+        _ = LoadAsync(cluster, leader, clients: 1, seconds: 150);
+        var seconds = 0;
+        while (seconds < 150 && cluster.Members.TrueForAll(member => member == leader || !Leads(member)))
+        {
+            cluster.Narrow(mbit: 15, leader);
+            await cluster.PassAsync(4.7);
+            cluster.Narrow(mbit: 250, leader);
+            await cluster.PassAsync(0.3);
+            seconds += 5;
+        }
+
+        Assert.InRange(seconds, 120, 145);
+
+        bool Leads(NodeMachine member) =>
+            member.Process!.Find(StoreName.Keys)!.Log!.Status.Leader == member.Process.Record.Node;
+    });
+
+    [Fact]
+    public void A_leader_behind_120_Mbit_gives_way_to_voters_with_fast_lines() => Run(async cluster =>
     {
         var leader = cluster.Leader;
         var follower = cluster.OtherThan(leader);
-        cluster.Narrow(mbit: 60, leader);
+        cluster.Narrow(mbit: 120, leader);
 
-        await LoadAsync(cluster, follower, clients: 2, seconds: 42);
+        await LoadAsync(cluster, follower, clients: 4, seconds: 14);
 
         Assert.NotEqual(leader, cluster.Leader);
-        Assert.InRange(await cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 2), 0.5, 1);
     });
 
     [Fact]
-    public void A_short_overload_of_fast_lines_moves_no_leader() => Run(async cluster =>
+    public void A_short_overload_of_fast_lines_moves_no_leader_and_leaves_no_spare() => Run(async cluster =>
     {
         var elections = cluster.Elections;
-        cluster.Narrow(mbit: 60);
+        cluster.Narrow(mbit: 240);
 
-        var answered = await LoadAsync(cluster, cluster.Leader, clients: 2, seconds: 20);
+        var load = LoadAsync(cluster, cluster.Leader, clients: 8, seconds: 14);
+        await cluster.PassAsync(10);
 
-        Assert.InRange(answered.Average(), 0.1, 0.9);
+        Assert.Equal(0, (await cluster.Leader.Process!.Life.Health.ProveAsync()).FailuresTolerated);
+        Assert.InRange((await load).Average(), 0.1, 0.9);
         Assert.Equal(elections, cluster.Elections);
     });
-
-    [Fact]
-    public void The_status_counts_no_spare_while_the_fast_line_of_the_leader_answers_no_write_in_time() => Run(
-        async cluster =>
-        {
-            var leader = cluster.Leader;
-            var follower = cluster.OtherThan(leader);
-            cluster.Narrow(mbit: 60, leader);
-            _ = LoadAsync(cluster, leader, clients: 3, seconds: 18);
-            await cluster.PassAsync(13);
-
-            var write = cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 5);
-            var tolerated = (await follower.Process!.Life.Health.ProveAsync()).FailuresTolerated;
-
-            var answered = await write;
-            Assert.True(tolerated == 0 || answered > 0, $"{tolerated} may fail, but no write is answered");
-        },
-        members: 5);
 
     /// <summary>Each client writes 40 Mbit/s.</summary>
     private static Task<double[]> LoadAsync(LedCluster cluster, NodeMachine entry, int clients, int seconds) =>

@@ -15,11 +15,8 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <summary>A drain waits for the transfer, and a priority does not.</summary>
     private static readonly TimeSpan DrainedWait = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>
-    /// The least time for a backlog on fast lines. Mostly the machines are busy then, and a successor does no better.
-    /// Such a backlog comes and goes, while that of a full line lasts.
-    /// </summary>
-    private static readonly TimeSpan FastLinesWait = TimeSpan.FromSeconds(30);
+    /// <summary>A backlog on fast lines mostly comes from busy machines, so a successor would get it too.</summary>
+    private static readonly TimeSpan FastLinesWait = TimeSpan.FromMinutes(2);
 
     private readonly NodeId _self = node.Options.Self;
     private readonly HandicapWatch _own = new();

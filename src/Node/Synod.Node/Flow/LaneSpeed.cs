@@ -2,11 +2,11 @@ using Synod.Paxos;
 
 namespace Synod.Node.Flow;
 
-/// <summary>Notices when the bytes of one lane arrive at 50 Mbit/s or more.</summary>
+/// <summary>Notices when the bytes of one lane arrive at 200 Mbit/s or more.</summary>
 internal sealed class LaneSpeed
 {
     /// <summary>It exceeds the window of a narrow line, whose bytes can pile up and then arrive at once.</summary>
-    private const int FastBytes = 1_250_000;
+    private const int FastBytes = 5_000_000;
 
     private static readonly TimeSpan MeasuredFor = TimeSpan.FromMilliseconds(200);
 

@@ -38,12 +38,12 @@ public sealed class PacedLaneTests
     }
 
     [Theory]
-    [InlineData(40, false)]
-    [InlineData(60, true)]
-    public void A_lane_is_fast_for_ten_seconds_after_it_has_delivered_50_Mbit(int mbit, bool isFast)
+    [InlineData(160, false)]
+    [InlineData(240, true)]
+    public void A_lane_is_fast_for_ten_seconds_after_it_has_delivered_200_Mbit(int mbit, bool isFast)
     {
         var wire = new Wire(mbit, 2);
-        wire.Near.Send(PeerLane.Data, FrameOf(1, 3 * Megabyte));
+        wire.Near.Send(PeerLane.Data, FrameOf(1, 12 * Megabyte));
 
         wire.Pass(9000);
         Assert.Single(wire.Far.Frames);
