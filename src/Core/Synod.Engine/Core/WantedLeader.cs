@@ -15,9 +15,6 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <summary>A drain waits for the transfer, and a priority does not.</summary>
     private static readonly TimeSpan DrainedWait = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A backlog on fast lines mostly comes from busy machines, so a successor would get it too.</summary>
-    private static readonly TimeSpan FastLinesWait = TimeSpan.FromMinutes(2);
-
     private readonly NodeId _self = node.Options.Self;
     private readonly HandicapWatch _own = new();
 
@@ -67,7 +64,7 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <param name="now">The time of the turn.</param>
     /// <param name="patience">The least time for a fault.</param>
     public bool ShouldStepAside(Instant now, TimeSpan patience) => _own.IsRecent(now) && _own.HasLasted(patience)
-        && _own.IsConfirmed(BacklogWait(now));
+        && _own.IsConfirmed(_backlogs.WaitAt(now));
 
     /// <summary>Those of the voters that lack the handicap of this leader.</summary>
     public IEnumerable<NodeId> Better(Instant now, IEnumerable<NodeId> voters) =>
@@ -87,12 +84,6 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     public void WaitAgain(Instant now) => _outrankedSince = now;
 
     private Ranking RankingAt(Instant now) => node.Members.RankingAt(now, host.Configuration);
-
-    private TimeSpan BacklogWait(Instant now)
-    {
-        var wait = _backlogs.WaitAt(now);
-        return wait < FastLinesWait && RankingAt(now).SendsFast(_self) ? FastLinesWait : wait;
-    }
 
     private Instant YieldsFrom(Instant now) =>
         _outrankedSince + (proofs.StandingOf(_self).IsDrained ? DrainedWait : _favourites.WaitAt(now));

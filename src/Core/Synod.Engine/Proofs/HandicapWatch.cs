@@ -14,8 +14,11 @@ internal sealed class HandicapWatch
     /// <summary>Verdicts that are further apart say nothing about the time between them.</summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(8);
 
-    private Instant _since;
-    private Instant _faultSince;
+    /// <summary>A successor would most likely get the same overload.</summary>
+    private static readonly TimeSpan OverloadTimeMin = TimeSpan.FromMinutes(2);
+
+    /// <summary>For each handicap, since when all verdicts have shown it or a later one.</summary>
+    private readonly Instant[] _since = new Instant[(int)Handicap.Fault + 1];
 
     /// <summary>One measurement is enough, because a busy machine makes a line look narrow, and never wide.</summary>
     private bool _wereOthersWide;
@@ -26,31 +29,33 @@ internal sealed class HandicapWatch
 
     public void Take(MemberVerdict verdict, Handicap handicap, bool areOthersWide)
     {
-        if (!IsRecent(verdict.AskedAt))
+        var lasting = IsRecent(verdict.AskedAt) ? Current : Handicap.None;
+        for (var begun = lasting + 1; begun <= handicap; begun++)
         {
-            _since = verdict.AskedAt;
-            _wereOthersWide = false;
+            _since[(int)begun] = verdict.AskedAt;
         }
-        if (!IsRecent(verdict.AskedAt) || Current != Handicap.Fault)
-        {
-            _faultSince = verdict.AskedAt;
-        }
-        _wereOthersWide |= areOthersWide;
+        _wereOthersWide = areOthersWide || (_wereOthersWide && lasting != Handicap.None);
         Verdict = verdict;
         Current = handicap;
     }
 
     public bool IsRecent(Instant now) => Current != Handicap.None && now - Verdict!.AskedAt < GapMax;
 
-    public bool HasLasted(TimeSpan time) => Current != Handicap.None && Verdict!.AskedAt - _since >= time;
+    public bool HasLasted(TimeSpan time) => HasLasted(Handicap.Overload, time);
 
     /// <summary>Whether another member should take over. A backlog must last for the given time.</summary>
     public bool IsConfirmed(TimeSpan backlogTime) =>
-        HasFaultLasted(ConfirmedAfter) || (_wereOthersWide && HasLasted(backlogTime));
+        HasFaultLasted(ConfirmedAfter) || (_wereOthersWide && HasBacklogLasted(backlogTime));
 
-    public bool HasFaultLasted(TimeSpan time) => Current == Handicap.Fault && Verdict!.AskedAt - _faultSince >= time;
+    public bool HasFaultLasted(TimeSpan time) => HasLasted(Handicap.Fault, time);
 
     /// <summary>Whether a further verdict is due, to confirm the handicap or to show its end.</summary>
     public bool NeedsVerdict(Instant now) => Current != Handicap.None
         && now - Verdict!.DecidedAt >= (HasLasted(ConfirmedAfter) ? Pause : PauseBeforeConfirmed);
+
+    private bool HasBacklogLasted(TimeSpan time) =>
+        HasLasted(Handicap.Backlog, time) || (HasLasted(time) && HasLasted(OverloadTimeMin));
+
+    private bool HasLasted(Handicap least, TimeSpan time) =>
+        Current >= least && Verdict!.AskedAt - _since[(int)least] >= time;
 }

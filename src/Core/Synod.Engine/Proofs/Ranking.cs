@@ -2,10 +2,13 @@ using Synod.Paxos;
 
 namespace Synod.Engine.Proofs;
 
-/// <summary>Why another member can serve a store better.</summary>
+/// <summary>Why another member can serve a store better. The later ones leave less doubt.</summary>
 internal enum Handicap
 {
     None,
+
+    /// <summary>A leader has a backlog on fast lines. It mostly comes from busy machines.</summary>
+    Overload,
 
     /// <summary>Writes wait behind a queue on its lines. The same load may fill the lines of any member.</summary>
     Backlog,
@@ -55,9 +58,7 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
 
     /// <summary>A leader must also get forwarded writes. Either end of that line can be the cause.</summary>
     public Handicap HandicapOfLeader(NodeId leader) =>
-        !Serves(leader) ? HandicapOf(leader)
-        : UnheardBy(leader).Any() && voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.Backlog
-        : Handicap.None;
+        !Serves(leader) ? HandicapTowardsMajority(leader) : HandicapTowardsUnheard(leader);
 
     /// <summary>Whether a member lacks the handicap of the leader.</summary>
     public bool CanRelieve(NodeId member, NodeId leader) => Serves(member)
@@ -79,8 +80,22 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         && PartnersOf(other, Needed).Count(each => IsWide(other, each) && IsWide(each, other))
             > voters.Count / 2);
 
-    public bool SendsFast(NodeId member) =>
-        voters.Any(voter => verdict?.Of(voter)?.Links.Any(link => link.From == member && link.IsFast) == true);
+    private Handicap HandicapTowardsMajority(NodeId leader)
+    {
+        var handicap = HandicapOf(leader);
+        return handicap == Handicap.Backlog
+            && PartnersOf(leader, Needed).Union(FastPartnersOf(leader)).Count() > voters.Count / 2
+                ? Handicap.Overload
+                : handicap;
+    }
+
+    private Handicap HandicapTowardsUnheard(NodeId leader) =>
+        !UnheardBy(leader).Any() || !voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.None
+        : UnheardBy(leader).Except(FastPartnersOf(leader)).Any() ? Handicap.Backlog
+        : Handicap.Overload;
+
+    private IEnumerable<NodeId> FastPartnersOf(NodeId leader) => PartnersOf(leader, Pace.Any)
+        .Where(voter => verdict!.Of(voter)!.Links.Any(link => link.From == leader && link.IsFast));
 
     private bool IsWide(NodeId from, NodeId to) =>
         !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);

@@ -55,6 +55,19 @@ public sealed class PacedLaneTests
     }
 
     [Fact]
+    public void A_new_connection_is_not_fast_because_the_last_one_was()
+    {
+        var wire = new Wire(240, 2);
+        wire.Near.Send(PeerLane.Data, FrameOf(1, 12 * Megabyte));
+        wire.Pass(2000);
+        Assert.True(wire.Far[PeerLane.Data].ReceivesFastAt(wire.Now));
+
+        wire.Far[PeerLane.Data].Reset(isUp: true);
+
+        Assert.False(wire.Far[PeerLane.Data].ReceivesFastAt(wire.Now));
+    }
+
+    [Fact]
     public void After_one_late_confirmation_a_long_frame_shows_its_progress()
     {
         var wire = new Wire(1000, 2);
