@@ -65,7 +65,7 @@ internal sealed record LinkProof(NodeId From, LinkResult Result)
     /// <summary>Whether a probe has needed more than <see cref="Proof.WideLineMax"/>.</summary>
     public bool IsNarrow { get; init; }
 
-    /// <summary>Whether one of its lanes has just delivered 200 Mbit/s. That is no proof of the link.</summary>
+    /// <summary>Whether a lane has just delivered 200 Mbit/s, and the other one is as fast or proved.</summary>
     public bool IsFast { get; init; }
 }
 

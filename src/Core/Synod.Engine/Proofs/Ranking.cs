@@ -31,6 +31,7 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         Any,
         Proved,
         Quick,
+        NeededOrFast,
     }
 
     /// <summary>
@@ -57,12 +58,17 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         : Handicap.None;
 
     /// <summary>A leader must also get forwarded writes. Either end of that line can be the cause.</summary>
-    public Handicap HandicapOfLeader(NodeId leader) =>
-        !Serves(leader) ? HandicapTowardsMajority(leader) : HandicapTowardsUnheard(leader);
+    public Handicap HandicapOfLeader(NodeId leader)
+    {
+        var handicap = !Serves(leader) ? HandicapOf(leader)
+            : UnheardBy(leader, Needed).Any() && voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.Backlog
+            : Handicap.None;
+        return handicap == Handicap.Backlog && LacksOnlyFastLinks(leader) ? Handicap.Overload : handicap;
+    }
 
     /// <summary>Whether a member lacks the handicap of the leader.</summary>
     public bool CanRelieve(NodeId member, NodeId leader) => Serves(member)
-        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, Needed), .. UnheardBy(leader)]));
+        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, Needed), .. UnheardBy(leader, Needed)]));
 
     /// <summary>Whether a member has caught up, and reaches all that a working leader reaches.</summary>
     public bool CanReplace(NodeId member, NodeId leader) =>
@@ -80,28 +86,17 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         && PartnersOf(other, Needed).Count(each => IsWide(other, each) && IsWide(each, other))
             > voters.Count / 2);
 
-    private Handicap HandicapTowardsMajority(NodeId leader)
-    {
-        var handicap = HandicapOf(leader);
-        return handicap == Handicap.Backlog
-            && PartnersOf(leader, Needed).Union(FastPartnersOf(leader)).Count() > voters.Count / 2
-                ? Handicap.Overload
-                : handicap;
-    }
+    /// <summary>Whether a leader would lack no link if the fast ones counted.</summary>
+    private bool LacksOnlyFastLinks(NodeId leader) =>
+        ReachesMajority(leader, Pace.NeededOrFast) && !UnheardBy(leader, Pace.NeededOrFast).Any();
 
-    private Handicap HandicapTowardsUnheard(NodeId leader) =>
-        !UnheardBy(leader).Any() || !voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.None
-        : UnheardBy(leader).Except(FastPartnersOf(leader)).Any() ? Handicap.Backlog
-        : Handicap.Overload;
-
-    private IEnumerable<NodeId> FastPartnersOf(NodeId leader) => PartnersOf(leader, Pace.Any)
-        .Where(voter => verdict!.Of(voter)!.Links.Any(link => link.From == leader && link.IsFast));
+    private bool IsFast(NodeId from, NodeId to) => verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsFast);
 
     private bool IsWide(NodeId from, NodeId to) =>
         !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);
 
-    private IEnumerable<NodeId> UnheardBy(NodeId leader) =>
-        voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !Carries(voter, leader, Needed));
+    private IEnumerable<NodeId> UnheardBy(NodeId leader, Pace pace) =>
+        voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !Carries(voter, leader, pace));
 
     private bool ReachesAll(NodeId member, IEnumerable<NodeId> others) =>
         !others.Except(PartnersOf(member, Needed)).Any();
@@ -115,6 +110,7 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     private bool Carries(NodeId from, NodeId to, Pace pace) => pace switch
     {
         Pace.Quick => verdict!.CarriesQuickly(from, to),
+        Pace.NeededOrFast => Carries(from, to, Needed) || (Carries(from, to, Pace.Any) && IsFast(from, to)),
         Pace.Proved => verdict!.Carries(from, to),
         _ => verdict!.Carries(from, to) || verdict.Of(to)?.From(from) == LinkResult.Backlog,
     };

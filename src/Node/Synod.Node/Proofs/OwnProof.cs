@@ -86,7 +86,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))),
             IsNarrow = LanesFrom(peer).Any(probe => probe.Duration > Proof.WideLineMax + (2 * RoundTripTo(peer))),
-            IsFast = s_lanes.Any(lane => context.Links.Peers.ReceivesFast(peer, lane)),
+            IsFast = IsFast(peer),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
@@ -97,6 +97,13 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         // A read needs two round trips, and so does a long message on a connection that was idle.
         bool IsSlow(Probe probe, TimeSpan roundTrip) =>
             IsProved(probe) && probe.Duration > Proof.QuickStepMax + (2 * roundTrip);
+
+        // A fast lane says nothing about the other one.
+        bool IsFast(NodeId peer)
+        {
+            var fast = Array.ConvertAll(s_lanes, lane => context.Links.Peers.ReceivesFast(peer, lane));
+            return fast.Contains(true) && LanesFrom(peer).Where((_, place) => !fast[place]).All(IsProved);
+        }
 
         CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store
             ? new CopyProof(status.Store.Number, status.Condition, ProofStep.Turn)
