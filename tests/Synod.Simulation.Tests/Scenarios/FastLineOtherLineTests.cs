@@ -62,37 +62,35 @@ public sealed class FastLineOtherLineTests
         });
 
     [Fact]
-    public void A_leader_with_full_bulk_lanes_and_without_data_lanes_steps_aside() => Run(async cluster =>
+    public void A_leader_that_gets_only_the_full_bulk_lane_of_a_waiting_voter_steps_aside() => Run(async cluster =>
     {
         var leader = cluster.Leader;
-        var followers = cluster.Members.FindAll(member => member != leader);
-        cluster.Narrow(mbit: 240, leader);
+        var follower = cluster.OtherThan(leader);
+        var link = cluster.World.Network[follower.Index, leader.Index];
+        link.Line.BytesPerSecond = 240 * 125_000;
         var padding = new byte[8_000_000];
         new LaneProbe(0).Write().CopyTo(padding);
         for (var second = 0; second < 6; second++)
         {
-            await FillBulkLanesAsync(second);
+            await LoadOneSecondAsync();
         }
         Assert.Same(leader, cluster.Leader);
-        followers.ForEach(follower => cluster.World.Network[leader.Index, follower.Index].LostLane = PeerLane.Data);
 
-        await AssertHandoverAsync(cluster, async second =>
-        {
-            _ = cluster.LoadAsync(() => leader, StoreName.Keys, 3000, seconds: 1);
-            await FillBulkLanesAsync(second);
-        });
+        link.LostLane = PeerLane.Data;
 
-        async Task FillBulkLanesAsync(int second)
+        await AssertHandoverAsync(cluster, _ => LoadOneSecondAsync());
+
+        async Task LoadOneSecondAsync()
         {
-            await leader.Process!.CallAsync<object>(life =>
+            await follower.Process!.CallAsync<object>(life =>
             {
-                foreach (var follower in followers.SelectMany(static follower => Enumerable.Repeat(follower, 5)))
+                for (var frame = 0; frame < 5; frame++)
                 {
-                    life.Context.Links.Peers.TrySend(follower.Process!.Record.Node, PeerLane.Bulk, padding);
+                    life.Context.Links.Peers.TrySend(leader.Process!.Record.Node, PeerLane.Bulk, padding);
                 }
                 return Task.FromResult<object?>(null);
             });
-            await cluster.LoadAsync(() => leader, StoreName.Keys, 3000, seconds: 1);
+            await cluster.LoadAsync(() => follower, StoreName.Keys, 3000, seconds: 1);
         }
     });
 
