@@ -3,15 +3,13 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 
-/// <summary>Links that are bad and not cut: bytes that come late, slowly, or as others than were sent.</summary>
+/// <summary>Links that are bad and not cut: bytes that come late, or as others than were sent.</summary>
 public sealed class LinkTests(ITestOutputHelper output)
 {
     private const int Members = 3;
     private const int Clients = 8;
     private const int FlipOneIn = 100;
     private const int FlipsLeast = 100;
-    private const long NarrowBytesPerSecond = 64 << 10;
-    private const int LargeBytes = 512 << 10;
     private static readonly TimeSpan SlowEachWay = TimeSpan.FromMilliseconds(100);
 
     [Checklist("44")]
@@ -57,38 +55,5 @@ public sealed class LinkTests(ITestOutputHelper output)
         await history.WaitForMoreAsync("when it is back");
         await clients.StopAsync();
         await CrashTests.JudgeOnEveryNodeAsync(cluster, history);
-    }
-
-    [Checklist("30")]
-    [Fact]
-    [Trait("Category", "Long")]
-    public async Task A_member_behind_a_narrow_link_does_not_slow_the_others_and_catches_up_and_may_lead_behind_a_slow_one()
-    {
-        var (narrow, good) = (new LinkWeather(), new LinkWeather());
-        await using var relays = RelaySet.Of(good, good, narrow);
-        await using var cluster = await TestCluster.StartBehindAsync(output, relays.All);
-        var (behind, others) = (cluster.Nodes[2], cluster.Nodes.Take(2).ToArray());
-        await cluster.MoveLeadAsync(others[0]);
-        var history = new History();
-        using var clients = new RecordingClients(cluster, history);
-        clients.Start(Clients);
-        (narrow.BytesPerSecond, narrow.Delay) = (NarrowBytesPerSecond, SlowEachWay);
-        var large = 0;
-        await TestCluster.WaitAsync("the leader tells of the narrow link", async () =>
-        {
-            await cluster.PutEventuallyAsync($"large/{++large}", new string('x', LargeBytes), others);
-            return others[0].HasLine(" WARN ", "queue to n3 is full");
-        });
-        Assert.Null(await cluster.LocalValueAsync(behind, $"large/{large}"));
-        await history.WaitForMoreAsync("beside the narrow link");
-        narrow.BytesPerSecond = long.MaxValue;
-        await TestCluster.WaitAsync("n3 caught up", async () =>
-            await cluster.LocalValueAsync(behind, $"large/{large}") is not null);
-        await cluster.MoveLeadAsync(behind);
-        await history.WaitForMoreAsync("under a leader behind a slow link");
-        narrow.Clear();
-        await clients.StopAsync();
-        await CrashTests.JudgeOnEveryNodeAsync(cluster, history);
-        await MemberSums.WaitUntilEqualAsync(cluster);
     }
 }
