@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Engine.Log;
 using Synod.Paxos;
 
 namespace Synod.Engine.Groups;
@@ -19,6 +20,12 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     /// memory by opening its link again and again.
     /// </summary>
     public const int LinksMax = 256;
+
+    /// <summary>
+    /// The bulk lane has room for one answer with chosen decrees and their headers. A replica takes the lost end of an
+    /// answer for a slow peer, so it would wait longer before each further request.
+    /// </summary>
+    private const int BulkBytesMin = JournalReadBack.ReadBytesMax + (1 << 20);
 
     /// <summary>After this many events, the least urgent lane is served first once, so that no lane starves.</summary>
     private const int TakesPerReversal = 16;
@@ -104,8 +111,8 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
         var lane = _lanes[(int)e.Lane];
         if (e.Kind == PeerEventKind.Frame)
         {
-            if (Volatile.Read(ref lane.Frames) >= FramesMax
-                || Volatile.Read(ref lane.Bytes) >= shared.BytesMaxOf(group))
+            var bytesMax = Math.Max(shared.BytesMaxOf(group), e.Lane == PeerLane.Bulk ? BulkBytesMin : 0);
+            if (Volatile.Read(ref lane.Frames) >= FramesMax || Volatile.Read(ref lane.Bytes) >= bytesMax)
             {
                 Interlocked.Increment(ref _framesDropped);
                 return;

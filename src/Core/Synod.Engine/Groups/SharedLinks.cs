@@ -76,7 +76,8 @@ public sealed class SharedLinks
     /// <summary>Shares links.</summary>
     /// <param name="links">The links; from now on only this object takes their events.</param>
     /// <param name="bytesMax">
-    /// The most bytes of frames that wait for group 0 on one lane, and for all other groups together.
+    /// The most bytes of frames that wait for group 0 on one lane, and for all other groups together. On the bulk
+    /// lane, each group has room for at least 5 MiB.
     /// </param>
     /// <param name="wake">Wakes this actor.</param>
     public SharedLinks(IPeers links, long bytesMax, Action wake)

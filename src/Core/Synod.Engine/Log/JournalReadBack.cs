@@ -8,7 +8,9 @@ namespace Synod.Engine.Log;
 /// <summary>Reads old decrees from the journal for peers that are behind, one range at a time.</summary>
 internal sealed class JournalReadBack(uint group, Replica replica, ReplicaOutput output, JournalMailboxes journal)
 {
-    private const int ReadBytesMax = 4 << 20;
+    /// <summary>The most bytes of one answer. Its last decree may exceed it.</summary>
+    public const int ReadBytesMax = 4 << 20;
+
     private const int ReadsWaitingMax = 64;
 
     private readonly record struct WaitingRead(JournalRead Read, ulong After);

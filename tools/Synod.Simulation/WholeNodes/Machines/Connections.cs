@@ -19,7 +19,7 @@ internal sealed class Connections(NodeNetwork port, DirectoryRecord record, Acti
     private IReadOnlyList<InitialMember> _members = [];
     private SimulatedPeers? _peers;
 
-    public PeerLinkOptions Limits => Line.Limits;
+    public PeerLinkOptions Limits { get; init; } = Line.Limits;
 
     private bool IsListening => _peers is { IsDead: false };
 

@@ -2,6 +2,7 @@ using Synod.Contracts;
 using Synod.Hosting;
 using Synod.Node.Machines;
 using Synod.Paxos;
+using Synod.Simulation.Network;
 using Synod.Storage.Identity;
 
 namespace Synod.Simulation.WholeNodes.Machines;
@@ -23,7 +24,11 @@ internal sealed class NodeNetwork(TimedProcess process) : INetwork
     public void CheckPorts() => Check.That(Listening is null);
 
     public IMemberLinks OpenLinks(LinkSettings settings) =>
-        new Connections(this, settings.Record, settings.TakeFrames, settings.AnswerInquiry);
+        new Connections(this, settings.Record, settings.TakeFrames, settings.AnswerInquiry)
+        {
+            // The queues of the sender belong to the lines, which know no node.
+            Limits = Line.Limits with { ReceiveBytesMax = settings.Memory.Limit(Line.Limits, 0).ReceiveBytesMax },
+        };
 
     public IPeerLinks Listen(DataIdentity identity, Func<byte[], byte[]> answer) =>
         new Connections(this, DirectoryRecord.Fresh(identity, 0, NodeId.None, ""), static () => { }, answer);
