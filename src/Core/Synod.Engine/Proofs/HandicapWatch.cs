@@ -17,11 +17,17 @@ internal sealed class HandicapWatch
     /// <summary>A successor would most likely get the same overload.</summary>
     private static readonly TimeSpan OverloadTimeMin = TimeSpan.FromMinutes(2);
 
+    /// <summary>A shorter pause of an overload does not begin its wait again.</summary>
+    private static readonly TimeSpan OverloadPauseMax = TimeSpan.FromSeconds(30);
+
     /// <summary>For each handicap, since when all verdicts have shown it or a later one.</summary>
     private readonly Instant[] _since = new Instant[(int)Handicap.Fault + 1];
 
     /// <summary>One measurement is enough, because a busy machine makes a line look narrow, and never wide.</summary>
     private bool _wereOthersWide;
+
+    /// <summary>The first and the last verdict with a handicap, among those without a long pause between them.</summary>
+    private (Instant First, Instant Last)? _run;
 
     public MemberVerdict? Verdict { get; private set; }
 
@@ -33,6 +39,11 @@ internal sealed class HandicapWatch
         for (var begun = lasting + 1; begun <= handicap; begun++)
         {
             _since[(int)begun] = verdict.AskedAt;
+        }
+        if (handicap != Handicap.None)
+        {
+            var first = _run is { } run && verdict.AskedAt - run.Last < OverloadPauseMax ? run.First : verdict.AskedAt;
+            _run = (first, verdict.AskedAt);
         }
         _wereOthersWide = areOthersWide || (_wereOthersWide && lasting != Handicap.None);
         Verdict = verdict;
@@ -54,7 +65,7 @@ internal sealed class HandicapWatch
         && now - Verdict!.DecidedAt >= (HasLasted(ConfirmedAfter) ? Pause : PauseBeforeConfirmed);
 
     private bool HasBacklogLasted(TimeSpan time) =>
-        HasLasted(Handicap.Backlog, time) || (HasLasted(time) && HasLasted(OverloadTimeMin));
+        HasLasted(Handicap.Backlog, time) || (HasLasted(time) && _run?.Last - _run?.First >= OverloadTimeMin);
 
     private bool HasLasted(Handicap least, TimeSpan time) =>
         Current >= least && Verdict!.AskedAt - _since[(int)least] >= time;
