@@ -94,6 +94,14 @@ public sealed class PartialFaultTests
     [InlineData(1185)]
     public void A_member_behind_a_full_line_fails_the_check_for_Redis(ulong seed) => Run(null, seed);
 
+    /// <summary>Its control lane is full too, so its peers do not learn from it that its commands wait.</summary>
+    [Fact]
+    public void A_member_with_late_heartbeats_fails_the_check_for_Redis() => Run(null, seed: 685509234878);
+
+    /// <summary>The link has just come back, so the groups do not hear the member that their quorum needs.</summary>
+    [Fact]
+    public void The_removal_of_one_of_two_voters_waits_for_groups_that_miss_it() => Run(null, seed: 685509235090);
+
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
         new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)

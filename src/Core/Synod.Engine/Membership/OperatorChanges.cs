@@ -87,10 +87,21 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
     private static bool HasDropped(MemberBoard log, NodeId member) => log.List?.Find(member) is null;
 
     /// <summary>A group that runs without the member loses nothing when it is switched off.</summary>
-    private static bool MayNeed(MemberBoard group, NodeId member) =>
-        !HasDropped(group, member) && group.RecentView is { } view
-        && view.List.Find(member) is { Role: not MemberRole.Leaving }
-        && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true);
+    private static bool MayNeed(MemberBoard group, NodeId member)
+    {
+        if (HasDropped(group, member))
+        {
+            return false;
+        }
+        if (group.RecentView is not { } view)
+        {
+            // A group without a leader must not block the answer, unless it could never elect one again.
+            return group.List!.Voters is { Voters.Count: <= 2 } pair && pair.IsVoter(member);
+        }
+        return view.List.Find(member) is { Role: not MemberRole.Leaving } entry
+            && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true
+                || (entry.IsVoter && !view.HasQuorumWithout(entry, view.List.Voters.Voters.Count)));
+    }
 
     /// <summary>A group drops a removed voter only when it has more voters than group 0.</summary>
     private static bool WouldKeep(MemberBoard group, MemberList list, MemberList next) =>
