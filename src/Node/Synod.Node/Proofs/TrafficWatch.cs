@@ -15,12 +15,8 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
     /// <summary>It bridges the time between a request that has timed out and the next one.</summary>
     private static readonly TimeSpan ReportHoldsFor = TimeSpan.FromSeconds(4);
 
-    /// <summary>Each command of such a voter waits, and its notice would come too late.</summary>
-    private static readonly TimeSpan LateRoundTrip = TimeSpan.FromSeconds(3);
-
     private readonly ProofLinks _links = context.Links.Proofs;
     private readonly SortedList<uint, WaitingWrites> _writes = [];
-    private readonly SortedList<NodeId, long> _roundTripsSeen = [];
 
     /// <summary>See <see cref="MemberVerdict.Waiting"/>. Any thread may call it.</summary>
     public List<(NodeId Member, uint Store)> WaitingAt(Instant now) =>
@@ -46,10 +42,6 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
                 Report(now, name, voters);
             }
         }
-        if (voters.Count > 2 && _writes.ContainsKey(StoreName.Registers.Number))
-        {
-            ReportLateVoters(now, voters);
-        }
         if (!_links.Waits.IsEmpty)
         {
             FollowReports(now, proofs);
@@ -72,21 +64,6 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
         foreach (var member in voters.Union([self]))
         {
             _links.SendIfKnown(member, new WaitNotice(store.Number));
-        }
-    }
-
-    /// <summary>Only its peers can take a voter behind a full line out of the load balancer for Redis.</summary>
-    private void ReportLateVoters(Instant now, IReadOnlyList<NodeId> voters)
-    {
-        var node = context.Keys.Node;
-        foreach (var voter in voters.Where(voter => node.RoundTripOf(voter) >= LateRoundTrip))
-        {
-            var measured = node.RoundTripsMeasured(voter);
-            if (measured != _roundTripsSeen.GetValueOrDefault(voter))
-            {
-                _roundTripsSeen[voter] = measured;
-                _links.Waits[(voter, StoreName.Registers.Number)] = now;
-            }
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class ClientService(StoreContext context)
     private static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
 
     private readonly HandicapWatch _own = new();
+    private readonly LateVoters _lateVoters = new(context);
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
 
     /// <summary>Without its clients the node looks sound, and they would come back at once.</summary>
@@ -45,6 +46,10 @@ internal sealed class ClientService(StoreContext context)
         var self = context.Keys.Node.Status.Self;
         var voters = context.Board.List?.Voters.Voters ?? [];
         _isolation.SampleCondition(now, voters.Count > 0 && voters.Count(context.Hears) <= voters.Count / 2);
+        if (voters.Count > 2)
+        {
+            _lateVoters.Look(now, voters);
+        }
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
             Take(verdict, self, voters);
