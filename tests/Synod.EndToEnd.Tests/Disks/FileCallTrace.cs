@@ -26,9 +26,12 @@ internal static partial class FileCallTrace
     private const string Unfinished = " <unfinished ...>";
     private const string Resumed = " resumed>";
 
-    /// <summary>Some processors lack the calls with a question mark.</summary>
+    /// <summary>
+    /// Some processors lack the calls with a question mark. Each thread begins with <c>set_robust_list</c>. Until its
+    /// first traced call, strace can stop it at every call, which can starve it while the collector waits for it.
+    /// </summary>
     private const string Calls = "write,writev,pwrite64,pwritev,pwritev2,ftruncate,fallocate,fsync,fdatasync,"
-        + "?rename,?renameat,renameat2,?link,linkat,?unlink,unlinkat";
+        + "?rename,?renameat,renameat2,?link,linkat,?unlink,unlinkat,set_robust_list";
 
     /// <summary>The program after these words keeps its process id. Each start appends to the file.</summary>
     public static string[] Launcher(string file)
