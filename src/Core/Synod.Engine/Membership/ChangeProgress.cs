@@ -25,6 +25,9 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
     private IEnumerable<uint> Numbers => board.Groups.Select(static group => group.Group)
         .Union(board.Catalogue.Stores.Where(static store => store.HasLog).Select(static store => store.Number));
 
+    /// <summary>The newest list under which a peer has known a leader of a group, or null.</summary>
+    public MemberList? ReportOf(uint group) => _groups.GetValueOrDefault(group);
+
     /// <summary>The peer may be a new process, which knows no report.</summary>
     public void LinkUp() => _sendAt = default;
 

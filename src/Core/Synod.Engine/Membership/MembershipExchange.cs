@@ -50,7 +50,7 @@ internal sealed class MembershipExchange
         }
         _gate = new ChangeGate(_board);
         _overdue = new OverdueStep(node.Options.Replica.ElectionTimeout);
-        _changes = new OperatorChanges(node, _gate, (now, list) => Propose(now, list, host.WayToLeader));
+        _changes = new OperatorChanges(node, _gate, _progress, (now, list) => Propose(now, list, host.WayToLeader));
         Reconfigured();
     }
 

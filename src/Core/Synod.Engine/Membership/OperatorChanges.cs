@@ -12,7 +12,8 @@ namespace Synod.Engine.Membership;
 /// An operator may switch a member off as soon as its removal is answered. So that answer waits until each log has a
 /// leader without the member. Only the promises of the new voters show that their disks have the removal.
 /// </remarks>
-internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<Instant, MemberList> propose)
+internal sealed class OperatorChanges(
+    NodeContext node, ChangeGate gate, ChangeProgress progress, Action<Instant, MemberList> propose)
 {
     private MemberChangeRequest? _request;
     private Instant _since;
@@ -87,7 +88,7 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
     private static bool HasDropped(MemberBoard log, NodeId member) => log.List?.Find(member) is null;
 
     /// <summary>A group that runs without the member loses nothing when it is switched off.</summary>
-    private static bool MayNeed(MemberBoard group, NodeId member)
+    private bool MayNeed(MemberBoard group, NodeId member)
     {
         if (HasDropped(group, member))
         {
@@ -95,8 +96,10 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
         }
         if (group.RecentView is not { } view)
         {
-            // A group without a leader must not block the answer, unless it could never elect one again.
-            return group.List!.Voters is { Voters.Count: <= 2 } pair && pair.IsVoter(member);
+            // Its next election may need the member. If only this copy is faulty, the peers report the progress.
+            return progress.ReportOf(group.Group) is { } report
+                ? report.Voters.IsVoter(member)
+                : group.List!.Find(member)?.Role is MemberRole.Voter or MemberRole.Leaving;
         }
         return view.List.Find(member) is { Role: not MemberRole.Leaving } entry
             && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true
@@ -104,7 +107,7 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
     }
 
     /// <summary>A group drops a removed voter only when it has more voters than group 0.</summary>
-    private static bool WouldKeep(MemberBoard group, MemberList list, MemberList next) =>
+    private bool WouldKeep(MemberBoard group, MemberList list, MemberList next) =>
         group.RecentView?.List.Voters.Voters.Count <= next.Voters.Voters.Count
         && list.Voters.Voters.Any(voter => !next.Voters.IsVoter(voter)
             && group.RecentView?.List.Voters.IsVoter(voter) == true && MayNeed(group, voter));
@@ -112,7 +115,10 @@ internal sealed class OperatorChanges(NodeContext node, ChangeGate gate, Action<
     private void AwaitNewVoters(Instant now, ChosenRemoval removal, MembershipView? view)
     {
         removal.IsStored |= view is not null;
-        if (removal.IsStored && !node.Members.Groups.Any(group => MayNeed(group, removal.Member)))
+        // Group 0 drops a member after all other groups. Their reports end then.
+        var isNeeded = !HasDropped(node.Members, removal.Member)
+            && node.Members.Groups.Any(group => MayNeed(group, removal.Member));
+        if (removal.IsStored && !isNeeded)
         {
             End().Done(removal.List);
         }
