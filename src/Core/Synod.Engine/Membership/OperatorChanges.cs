@@ -87,24 +87,32 @@ internal sealed class OperatorChanges(
     /// <summary>Only a leader of the new voters drops a member from the list.</summary>
     private static bool HasDropped(MemberBoard log, NodeId member) => log.List?.Find(member) is null;
 
-    /// <summary>A group that runs without the member loses nothing when it is switched off.</summary>
+    /// <summary>
+    /// A group that runs without the member loses nothing when it is switched off. But until the group has dropped a
+    /// surplus vote, it can need a larger majority than group 0.
+    /// </summary>
     private bool MayNeed(MemberBoard group, NodeId member)
     {
-        if (HasDropped(group, member))
+        if (HasDropped(group, member) || PeersReportNoVote(group, member))
         {
             return false;
         }
         if (group.RecentView is not { } view)
         {
-            // Its next election may need the member. If only this copy is faulty, the peers report the progress.
-            return progress.ReportOf(group.Group) is { } report
-                ? report.Voters.IsVoter(member)
-                : group.List!.Find(member)?.Role is MemberRole.Voter or MemberRole.Leaving;
+            // Its next election may need the member.
+            return group.List!.Find(member)?.Role is MemberRole.Voter or MemberRole.Leaving;
         }
+        var voters = view.List.Voters.Voters.Count;
+        var hasSurplus = voters > node.Members.List!.Voters.Voters.Count;
         return view.List.Find(member) is { Role: not MemberRole.Leaving } entry
             && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true
-                || (entry.IsVoter && !view.HasQuorumWithout(entry, view.List.Voters.Voters.Count)));
+                || (entry.IsVoter && (hasSurplus || !view.HasQuorumWithout(entry, voters))));
     }
+
+    /// <summary>This node's copy of the group may have stopped, or hang.</summary>
+    private bool PeersReportNoVote(MemberBoard group, NodeId member) =>
+        progress.ReportOf(group.Group) is { } report && report.Number >= group.List!.Number
+        && !report.Voters.IsVoter(member);
 
     /// <summary>A group drops a removed voter only when it has more voters than group 0.</summary>
     private bool WouldKeep(MemberBoard group, MemberList list, MemberList next) =>

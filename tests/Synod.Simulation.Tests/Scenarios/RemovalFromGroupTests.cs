@@ -9,10 +9,10 @@ namespace Synod.Simulation.Tests;
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
 /// <summary>
-/// The asked member knows no leader of a group. The operator discards a member if its removal succeeds, and otherwise
-/// lets it run. The group must serve again in both cases.
+/// A group follows a removal late. The operator discards the member if its removal succeeds, and otherwise lets it run.
+/// The group must survive a lost disk in both cases.
 /// </summary>
-public sealed class RemovalWithoutLeaderTests
+public sealed class RemovalFromGroupTests
 {
     /// <summary>The group would keep four voters, so it would need all three disks that remain.</summary>
     [Fact]
@@ -31,6 +31,23 @@ public sealed class RemovalWithoutLeaderTests
         },
         members: 4);
 
+    /// <summary>The group runs without the member, but needs all three others until it has dropped its vote.</summary>
+    [Fact]
+    public void The_removal_of_a_member_that_is_down_waits_for_a_slow_group() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, faulty, removed) = (cluster.Members[0], cluster.Members[2], cluster.Members[3]);
+            removed.Stop();
+            await cluster.PassAsync(5);
+            SlowGroup(cluster);
+
+            Assert.True(await RemoveAsync(cluster, removed, asked));
+            ReplaceDisk(cluster, faulty);
+
+            await AssertGroupServesAsync(cluster);
+        },
+        members: 4);
+
     /// <summary>The group has a leader and needs the removed member, but it follows later than the keys.</summary>
     [Fact]
     public void A_member_whose_copy_has_stopped_answers_when_the_group_has_followed() => LedCluster.Run(
@@ -39,8 +56,7 @@ public sealed class RemovalWithoutLeaderTests
             var (asked, removed) = (cluster.Members[0], cluster.Members[3]);
             await StopGroupAsync(cluster, asked);
             await cluster.PassAsync(5);
-            cluster.Members.ForEach(static member =>
-                member.ActorFault = new ActorFault("core", Number: 1) { Pause = TimeSpan.FromMilliseconds(50) });
+            SlowGroup(cluster);
 
             Assert.True(await RemoveAsync(cluster, removed, asked));
             ReplaceDisk(cluster, asked);
@@ -48,6 +64,9 @@ public sealed class RemovalWithoutLeaderTests
             await AssertGroupServesAsync(cluster);
         },
         members: 4);
+
+    private static void SlowGroup(LedCluster cluster) => cluster.Members.ForEach(static member =>
+        member.ActorFault = new ActorFault("core", Number: 1) { Pause = TimeSpan.FromMilliseconds(50) });
 
     private static async Task StopGroupAsync(LedCluster cluster, NodeMachine member)
     {
