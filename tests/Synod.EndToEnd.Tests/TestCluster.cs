@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
@@ -31,9 +32,14 @@ internal sealed class TestCluster : IAsyncDisposable
 
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>An archive dictates the addresses of its peers. Clusters with the same first one take turns.</summary>
+    private static readonly ConcurrentDictionary<string, SemaphoreSlim> s_turns = [];
+
     private readonly ITestOutputHelper _output;
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Patience };
+
+    private SemaphoreSlim? _turn;
 
     private TestCluster(
         ITestOutputHelper output, string executable, IReadOnlyList<NodePlace> places, IReadOnlyList<PeerRelay> relays)
@@ -108,6 +114,11 @@ internal sealed class TestCluster : IAsyncDisposable
         var cluster = new TestCluster(output, await SynodExecutable.PathAsync(), places, relays);
         try
         {
+            if (places[0].PeerPort != 0)
+            {
+                cluster._turn = s_turns.GetOrAdd(cluster.Nodes[0].PeerUrl, static _ => new SemaphoreSlim(1));
+                await cluster._turn.WaitAsync();
+            }
             await prepare(cluster);
             foreach (var node in cluster.Nodes)
             {
@@ -334,6 +345,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             await node.DisposeAsync();
         }
+        _turn?.Release();
         foreach (var node in Nodes)
         {
             var lines = node.Log.Split('\n');

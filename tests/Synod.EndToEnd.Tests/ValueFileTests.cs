@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace Synod.EndToEnd.Tests;
 
 /// <summary>Real processes whose values exceed the memory of their store.</summary>
-[Collection("The peer address 127.181.9.1")]
 public sealed class ValueFileTests(ITestOutputHelper output)
 {
     [Fact]

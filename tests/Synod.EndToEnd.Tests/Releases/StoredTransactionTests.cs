@@ -3,7 +3,6 @@ using Xunit.Abstractions;
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>The data directory of a node that was killed during transactions opens, and their keys agree.</summary>
-[Collection("The peer address 127.181.9.1")]
 public sealed class StoredTransactionTests(ITestOutputHelper output) : IDisposable
 {
     private const string Script = "for _, key in ipairs(KEYS) do redis.call('incr', key) end";
