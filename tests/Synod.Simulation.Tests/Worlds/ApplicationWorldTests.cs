@@ -12,6 +12,10 @@ public sealed class ApplicationWorldTests(ITestOutputHelper output)
         TestSeeds.RunBatch(ApiWorlds.Applications, output);
 
     [Fact]
+    public void An_overtaken_update_of_a_busy_key_does_not_starve() =>
+        Assert.Empty(new ApplicationWorld(394586421989).Run());
+
+    [Fact]
     public void An_update_that_is_repeated_after_an_unknown_outcome_is_found() =>
         AssertFound("linearizability", static seed => new ApplicationWorld(seed) { RepeatsUnknownUpdates = true });
 

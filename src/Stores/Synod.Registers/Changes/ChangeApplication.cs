@@ -97,8 +97,7 @@ internal sealed class ChangeApplication(
                 && (Find(change.Id, out var last) is { } kept
                     ? kept.Status == KeptStatus.NotDone : last >= change.Id.Sequence))
             {
-                change.Id = change.Id with { Sequence = ballots.Next().Round };
-                (change.MayHaveHappened, change.FirstRound) = (false, null);
+                change.Renumber(ballots);
             }
         }
     }

@@ -144,7 +144,7 @@ internal sealed class ChangeForwarding(
             }
             else if (status == ChangeStatus.Overtaken)
             {
-                change.MayHaveHappened = false; // This node makes it again next, with a new number.
+                change.Renumber(context.Ballots); // A peer sends this outcome only when its value is chosen.
             }
             break;
         }

@@ -92,6 +92,15 @@ internal sealed class ChangeRounds
         }
     }
 
+    /// <summary>This node has accepted the value of a peer. A round that has waited for that can begin.</summary>
+    public void EndYield(ReadOnlySpan<byte> key, ulong hash)
+    {
+        if (_table.Find(key, hash) is { Stage: Stage.Yielding } proposer)
+        {
+            _table.Queue(proposer);
+        }
+    }
+
     /// <summary>Answers a peer that lacks the base for the Accept of a ballot.</summary>
     public void SendWhole(NodeId to, ReadOnlySpan<byte> key, Ballot missed) => _wholeValues.Send(to, key, missed);
 

@@ -26,6 +26,9 @@ internal enum Stage : byte
     /// <summary>For the end of the random wait after a refusal.</summary>
     BackingOff,
 
+    /// <summary>For the Accept of another node, to which this node has just promised.</summary>
+    Yielding,
+
     /// <summary>For the outcomes of changes that another node proposes.</summary>
     Forwarding,
 }
@@ -74,6 +77,9 @@ internal sealed class KeyProposer(
     /// <summary>Whether the last attempt was refused, which means that another node changes the register too.</summary>
     public bool WasRefused { get; set; }
 
+    /// <summary>Whether the next round has waited for that of another node. It waits only once.</summary>
+    public bool HasYielded { get; set; }
+
     /// <summary>The Accept of the current round, to send it again.</summary>
     public Accept Accept { get; private set; }
 
@@ -120,6 +126,7 @@ internal sealed class KeyProposer(
     {
         (Key, Hash) = (key, hash);
         (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
+        HasYielded = false;
         Backoff.Reset();
         Ages.Clear();
     }

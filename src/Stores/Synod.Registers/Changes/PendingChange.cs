@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Contents;
+using Synod.Registers.Core;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Changes;
@@ -72,7 +73,7 @@ internal struct PendingChange
     public TimeSpan ProlongedBy;
 
     /// <summary>
-    /// Whether the change was forwarded. It is forwarded only once; after that, this node proposes it.
+    /// Whether the change was forwarded. That happens once for each number; after that, this node proposes it.
     /// </summary>
     public bool WasForwarded;
 
@@ -110,4 +111,15 @@ internal struct PendingChange
     /// Whether a client of this node made the change, and the current round shows that a later one has overtaken it.
     /// </summary>
     public readonly bool IsOvertakenOwn => IsChange && Request is not null && Status == ChangeStatus.Overtaken;
+
+    /// <summary>
+    /// Makes it a new change, because a chosen value has overtaken it. It can be forwarded again: on a busy key, the
+    /// preferred node would outbid nearly every round of this node.
+    /// </summary>
+    public void Renumber(BallotSource ballots)
+    {
+        Id = Id with { Sequence = ballots.Next().Round };
+        FirstRound = null;
+        (MayHaveHappened, WasForwarded, AwaitsOutcome) = (false, false, false);
+    }
 }

@@ -58,8 +58,15 @@ internal sealed class RoundPhases(
             key.Stage = Stage.BackingOff;
             table.Wait(key, context.Options.RefusalPatience);
         }
+        else if (!key.HasYielded && context.PeerRounds.Contains(context.Now, key.Hash))
+        {
+            // Otherwise the node of a busy key would outbid each round of another node, whose back-off then grows.
+            (key.Stage, key.HasYielded) = (Stage.Yielding, true);
+            table.Wait(key, context.PeerRounds.RestOf(context.Now, key.Hash));
+        }
         else
         {
+            key.HasYielded = false;
             BeginOwnRound(key, persistedUpTo);
         }
     }

@@ -45,7 +45,10 @@ internal sealed record RegisterContext(
         .ComplementIn(MemberSet.First(Configuration.Voters.Count));
 
     /// <summary>The registers that other nodes have just changed.</summary>
-    public RecentPeerChanges PeerChanges { get; } = new(Options.ForwardPatienceMax);
+    public RecentPeerChanges PeerChanges { get; } = new();
+
+    /// <summary>The registers for which another node has this node's promise, and will soon send its Accept.</summary>
+    public RecentPeerChanges PeerRounds { get; } = new();
 
     /// <summary>What replaces the tombstones that were removed without an absent voter.</summary>
     public Horizons Horizons => Acceptor.Horizons;

@@ -289,7 +289,13 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         {
             MessageWriter.Reply(context.Outbox, ticket, reply, known);
         }
-        context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)), _lane);
+        var hash = KeyHash.Of(key);
+        context.Outbox.Send(from, context.RecordOfPromise(hash), _lane);
+        // A repair gives way to clients, and a round of an empty register can end without an Accept.
+        if (_lane != RepairRound.OwnLane && reply is { Kind: ReplyKind.Promise, AcceptedBallot.IsNone: false })
+        {
+            context.PeerRounds.Add(hash, context.Now + context.Options.RefusalPatience + context.NearestRoundTrip());
+        }
         return true;
     }
 
@@ -332,7 +338,13 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         }
         if (_lane != RepairRound.OwnLane) // A repair is no reason to forward the next change.
         {
-            context.PeerChanges.Add(context.Now, hash);
+            // The time exceeds a slow round, so that a busy register stays known between its rounds.
+            context.PeerChanges.Add(hash, context.Now + context.Options.ForwardPatienceMax);
+        }
+        if (reply.Kind == ReplyKind.Accepted && context.PeerRounds.Contains(context.Now, hash))
+        {
+            context.PeerRounds.Remove(hash);
+            rounds.EndYield(key, hash);
         }
         MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
         context.Outbox.Send(from, context.Acceptor.RecordOf(hash), _lane);
