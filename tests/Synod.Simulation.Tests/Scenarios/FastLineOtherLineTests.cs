@@ -69,7 +69,7 @@ public sealed class FastLineOtherLineTests
         var link = cluster.World.Network[follower.Index, leader.Index];
         link.Line.BytesPerSecond = 240 * 125_000;
         var padding = new byte[8_000_000];
-        new LaneProbe(0).Write().CopyTo(padding);
+        new LaneProbe(0, PeerLane.Data).Write().CopyTo(padding);
         for (var second = 0; second < 6; second++)
         {
             await LoadOneSecondAsync();

@@ -102,6 +102,12 @@ public sealed class PartialFaultTests
     [Fact]
     public void The_removal_of_one_of_two_voters_waits_for_groups_that_miss_it() => Run(null, seed: 685509235090);
 
+    /// <summary>The lane carries the heartbeats, but an election would overfill it.</summary>
+    [Theory]
+    [InlineData(394586421371)]
+    [InlineData(394586422714)]
+    public void A_member_with_a_narrow_control_lane_is_no_spare(ulong seed) => Run(null, seed);
+
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
         new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)

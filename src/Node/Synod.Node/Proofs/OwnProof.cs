@@ -16,9 +16,13 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     private readonly NodeId _self = context.Keys.Node.Status.Self;
     private readonly SortedList<NodeId, OpenQuestion> _questions = [];
 
-    /// <summary>A probe for each lane of a peer. Only listed members get them, and their numbers are limited.</summary>
-    private readonly SortedList<NodeId, Probe[]> _lanes = [];
+    /// <summary>Only listed members get probes, and their numbers are limited.</summary>
+    private readonly SortedList<NodeId, LinkProbes> _lanes = [];
     private readonly List<Probe> _open = [];
+
+    /// <param name="Paced">The probes of the data lane and of the bulk lane.</param>
+    /// <param name="Control">It follows that of the data lane, so that a wrong MTU blocks no heartbeat.</param>
+    private sealed record LinkProbes(Probe[] Paced, Probe Control);
 
     private sealed record OpenQuestion(ulong Number, List<NodeId> Peers, List<Probe> Probes)
     {
@@ -40,7 +44,8 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         List<Probe> probes =
         [
             .. stores.All.SelectMany(static store => store.Probes).Select(static each => each.Probe),
-            .. peers.Where(peer => !_links.IsOlder(peer)).SelectMany(LanesFrom),
+            .. peers.Where(peer => !_links.IsOlder(peer)).Select(ProbesOf)
+                .SelectMany(static link => link.Paced.Append(link.Control)),
         ];
         foreach (var probe in probes.Where(static probe => !probe.IsOpen))
         {
@@ -65,26 +70,31 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         }
     }
 
-    private Probe[] LanesFrom(NodeId peer)
+    private Probe[] LanesFrom(NodeId peer) => ProbesOf(peer).Paced;
+
+    private LinkProbes ProbesOf(NodeId peer)
     {
         if (!_lanes.TryGetValue(peer, out var probes))
         {
-            probes = [.. s_lanes.Select(lane => NewProbe(peer, lane))];
+            var paced = Array.ConvertAll(s_lanes, lane => NewProbe(peer, lane));
+            probes = new LinkProbes(paced, NewProbe(peer, PeerLane.Control, follows: paced[0]));
             _lanes[peer] = probes;
         }
         return probes;
     }
 
-    private Probe NewProbe(NodeId peer, PeerLane lane) => new(() => _links.ProbeAsync(peer, lane))
-    {
-        LostAfter = () => Proof.StepTimeMax + context.Links.Peers.DelayOf(peer, lane).Queued,
-    };
+    private Probe NewProbe(NodeId peer, PeerLane lane, Probe? follows = null) =>
+        new(() => _links.ProbeAsync(peer, lane))
+        {
+            Follows = follows,
+            LostAfter = () => Proof.StepTimeMax + context.Links.Peers.DelayOf(peer, lane).Queued,
+        };
 
     private Proof ProofFor(OpenQuestion question)
     {
         var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
         {
-            IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))),
+            IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer),
             IsNarrow = LanesFrom(peer).Any(probe => probe.Duration > Proof.WideLineMax + (2 * RoundTripTo(peer))),
             IsFast = IsFast(peer),
         });
@@ -97,6 +107,10 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         // A read needs two round trips, and so does a long message on a connection that was idle.
         bool IsSlow(Probe probe, TimeSpan roundTrip) =>
             IsProved(probe) && probe.Duration > Proof.QuickStepMax + (2 * roundTrip);
+
+        // Without room beside the heartbeats, no leader would outlast its election.
+        bool HasSlowControl(NodeId peer) => ProbesOf(peer) is var (paced, control) && IsProved(paced[0])
+            && (!IsProved(control) || IsSlow(control, RoundTripTo(peer)));
 
         // A fast lane says nothing about the other one.
         bool IsFast(NodeId peer)

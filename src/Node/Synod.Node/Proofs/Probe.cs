@@ -38,6 +38,9 @@ internal sealed class Probe(Func<Task<bool>> attempt)
     /// </summary>
     public Func<TimeSpan>? LostAfter { get; init; }
 
+    /// <summary>A step that must succeed first.</summary>
+    public Probe? Follows { get; init; }
+
     /// <summary>Whether it needs turns.</summary>
     public bool IsOpen { get; private set; }
 
@@ -84,11 +87,12 @@ internal sealed class Probe(Func<Task<bool>> attempt)
         {
             _attempt = null;
         }
-        if (now - _openedAt >= Proof.StepTimeMax)
+        if (now - _openedAt >= Proof.StepTimeMax || Follows is { IsOpen: false, IsProved: false })
         {
             Close(hasSucceeded: false);
         }
-        else if (_attempt is null && (_attemptedAt is not { } last || now - last >= RetryAfter))
+        else if (_attempt is null && Follows?.IsOpen != true
+            && (_attemptedAt is not { } last || now - last >= RetryAfter))
         {
             _attemptedAt = now;
             _attempt = attempt();

@@ -176,5 +176,5 @@ internal sealed class ProofLinks
     }
 
     private void SendProbe(NodeId to, LaneRequest request) =>
-        _links.TrySend(to, request.Lane, new LaneProbe(request.Number).Write().Span);
+        _links.TrySend(to, request.Lane, new LaneProbe(request.Number, request.Lane).Write().Span);
 }

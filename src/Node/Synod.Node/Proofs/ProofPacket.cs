@@ -17,10 +17,15 @@ internal sealed record ProofAnswer(ulong Number, Proof Proof) : ProofPacket(Numb
 internal sealed record LaneRequest(ulong Number, PeerLane Lane) : ProofPacket(Number);
 
 /// <summary>A long message that waits behind all others on its lane.</summary>
-internal sealed record LaneProbe(ulong Number) : ProofPacket(Number)
+internal sealed record LaneProbe(ulong Number, PeerLane Lane) : ProofPacket(Number)
 {
     /// <summary>That is several packets, also in a network with jumbo frames.</summary>
-    public const int Bytes = 16 << 10;
+    public const int LongBytes = 16 << 10;
+
+    /// <summary>A lane that carries this in a quick step has room for an election beside the heartbeats.</summary>
+    private const int ControlBytes = 3 << 10;
+
+    public int Bytes => Lane == PeerLane.Control ? ControlBytes : LongBytes;
 }
 
 /// <summary>Writes of the sender wait. Each voter then gets a verdict, because any can lead their store.</summary>
@@ -66,8 +71,8 @@ internal abstract record ProofPacket(ulong Number)
         {
             Kind.Question => new ProofQuestion(number, ReadMembers(ref r)),
             Kind.Answer => new ProofAnswer(number, ReadProof(from, ref r)),
-            Kind.Request => new LaneRequest(number, r.Flag() ? PeerLane.Bulk : PeerLane.Data),
-            Kind.Probe => new LaneProbe(number),
+            Kind.Request => new LaneRequest(number, ReadLane(ref r)),
+            Kind.Probe => new LaneProbe(number, ReadLane(ref r)),
             Kind.Wait => new WaitNotice(r.U8()),
             Kind.Relief => new ReliefNotice(),
             Kind.Standing => new StandingNotice(new Standing(r.U8(), r.Flag())),
@@ -75,9 +80,9 @@ internal abstract record ProofPacket(ulong Number)
             Kind.DrainAnswer => new DrainAnswer(number, (DrainResult)r.U8()),
             _ => null,
         };
-        if (packet is LaneProbe)
+        if (packet is LaneProbe probe)
         {
-            r.Skip(LaneProbe.Bytes);
+            r.Skip(probe.Bytes);
         }
         return r.IsBad || !r.IsAtEnd ? null : packet;
     }
@@ -99,7 +104,7 @@ internal abstract record ProofPacket(ulong Number)
                 break;
             case LaneRequest request:
                 writer.U8((byte)Kind.Request);
-                writer.Flag(request.Lane == PeerLane.Bulk);
+                writer.U8((byte)request.Lane);
                 break;
             case WaitNotice wait:
                 writer.U8((byte)Kind.Wait);
@@ -121,9 +126,10 @@ internal abstract record ProofPacket(ulong Number)
                 writer.U8((byte)Kind.DrainAnswer);
                 writer.U8((byte)answer.Result);
                 break;
-            default:
+            case LaneProbe probe:
                 writer.U8((byte)Kind.Probe);
-                WritePadding(writer);
+                writer.U8((byte)probe.Lane);
+                WritePadding(writer, probe.Bytes);
                 break;
         }
         return writer.Memory;
@@ -136,6 +142,16 @@ internal abstract record ProofPacket(ulong Number)
         {
             writer.U32(member.Number);
         }
+    }
+
+    private static PeerLane ReadLane(ref ByteReader r)
+    {
+        var lane = (PeerLane)r.U8();
+        if (!Enum.IsDefined(lane))
+        {
+            r.Bad();
+        }
+        return lane;
     }
 
     private static List<NodeId> ReadMembers(ref ByteReader r)
@@ -196,10 +212,10 @@ internal abstract record ProofPacket(ulong Number)
     }
 
     /// <summary>A tunnel could compress zeros into one short packet.</summary>
-    private void WritePadding(ByteWriter writer)
+    private void WritePadding(ByteWriter writer, int bytes)
     {
         var draws = new SplitMix64(Number);
-        for (var written = 0; written < LaneProbe.Bytes; written += sizeof(ulong))
+        for (var written = 0; written < bytes; written += sizeof(ulong))
         {
             writer.U64(draws.Next());
         }

@@ -27,7 +27,7 @@ internal sealed class WaitingWrites(TimeSpan stepMax)
             _burstEnd = requests.Asked;
         }
         // Short requests fill no line, so they wait behind other traffic.
-        _hasQueue = requests.Asked > _burstEnd || work.RequestBytes < LaneProbe.Bytes;
+        _hasQueue = requests.Asked > _burstEnd || work.RequestBytes < LaneProbe.LongBytes;
     }
 
     /// <summary>One burst may take its time on a narrow line, unless later requests wait behind it.</summary>

@@ -55,7 +55,7 @@ internal static class MissingProofs
         var stores = verdict.Stores
             .Where(store => sender is not null || proof.Of(store) is { Works: true, IsSlow: true })
             .Select(static store => store.Text).ToList();
-        var step = sender is null ? "a step of a write" : $"a message of 16 KiB from {sender}";
+        var step = sender is null ? "a step of a write" : $"a message of up to 16 KiB from {sender}";
         var part = sender is null ? "this member and its disk" : "that line";
         if (stores.Count > 0)
         {

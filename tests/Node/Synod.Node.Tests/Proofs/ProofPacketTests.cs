@@ -30,8 +30,8 @@ public sealed class ProofPacketTests
         ProofPacket[] packets =
         [
             new ProofQuestion(1, [Sender]), new ProofAnswer(2, Proof), new LaneRequest(3, PeerLane.Bulk),
-            new ReliefNotice(),
-            new LaneProbe(4), new WaitNotice(63), new StandingNotice(new Standing(7, IsDrained: true)),
+            new ReliefNotice(), new LaneProbe(4, PeerLane.Data), new LaneProbe(4, PeerLane.Control),
+            new WaitNotice(63), new StandingNotice(new Standing(7, IsDrained: true)),
             new DrainRequest(5, IsUndo: true), new DrainAnswer(6, DrainResult.Needed),
             new ProofAnswer(7, Proof with { MayStop = true }),
         ];
