@@ -136,6 +136,9 @@ public sealed class StateMachineNode : IServiceHost
     /// <inheritdoc cref="CommandSender.Numbers"/>
     internal (ulong Asked, ulong Ended) CommandNumbers => _core?.Commands ?? default;
 
+    /// <inheritdoc cref="CommandInbox.BytesTaken"/>
+    internal long CommandBytes => _queues.Commands.BytesTaken;
+
     /// <summary>See <see cref="LogHost.DurableConfiguration"/>. It is null before the start.</summary>
     internal Configuration? DurableConfiguration => _host?.DurableConfiguration;
 

@@ -108,6 +108,12 @@ public sealed class PartialFaultTests
     [InlineData(394586422714)]
     public void A_member_with_a_narrow_control_lane_is_no_spare(ulong seed) => Run(null, seed);
 
+    /// <summary>Only one short write waits, behind the long values of the registers.</summary>
+    [Theory]
+    [InlineData(822550664695)]
+    [InlineData(822550664806)]
+    public void A_leader_steps_aside_if_another_store_fills_the_line_to_it(ulong seed) => Run(null, seed);
+
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
         new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)

@@ -13,8 +13,8 @@ internal readonly record struct StoreWork(
     /// <summary>The requests of this node's clients, where another leader or master could serve them.</summary>
     public (ulong Asked, ulong Ended) Requests { get; init; }
 
-    /// <summary>The bytes of those in progress, if the store tells them.</summary>
-    public long? RequestBytes { get; init; }
+    /// <summary>The bytes of those in progress.</summary>
+    public long RequestBytes { get; init; }
 
     /// <summary>Null for a store without a running log.</summary>
     public NodeId? Leader { get; init; }
@@ -26,6 +26,7 @@ internal readonly record struct StoreWork(
             ? new(log.Records, HasError: status.NoSpace is not null, status.IsApplyStalled)
             {
                 Requests = log.CommandNumbers,
+                RequestBytes = log.CommandBytes,
                 Leader = status.Leader,
             }
             : new(log.Records, HasError: true);
