@@ -89,6 +89,26 @@ public sealed class FastLineTests
         Assert.Equal(elections, cluster.Elections);
     });
 
+    [Fact]
+    public void A_new_leader_gets_two_minutes_although_it_had_a_handicap_as_a_follower() => Run(async cluster =>
+    {
+        var next = cluster.Members.First(member => !cluster.Leaders.Contains(member));
+        next.Conditions.StalledUntil = cluster.World.Scheduler.Now + TimeSpan.FromSeconds(135);
+        await cluster.LoadAsync(() => next, StoreName.Registers, 100, seconds: 135);
+        cluster.Narrow(mbit: 240);
+        for (var attempt = 0; attempt < 5 && cluster.Leader != next; attempt++)
+        {
+            cluster.Leader.Process!.Keys.Service.TransferLeadership(next.Process!.Record.Node);
+            await cluster.PassAsync(2);
+        }
+        Assert.Equal(next, cluster.Leader);
+        var elections = cluster.Elections;
+
+        await LoadAsync(cluster, next, clients: 8, seconds: 18);
+
+        Assert.Equal(elections, cluster.Elections);
+    });
+
     /// <summary>Each client writes 40 Mbit/s.</summary>
     private static Task<double[]> LoadAsync(LedCluster cluster, NodeMachine entry, int clients, int seconds) =>
         Task.WhenAll(Enumerable.Range(0, clients)

@@ -124,6 +124,7 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
             {
                 _backlogs.Fail(now);
             }
+            _own.RestartOverloadWait();
             _leader = host.Leader;
             _hadLeaderHandicap = false;
             _wasLeaderPreferred = false;

@@ -50,6 +50,9 @@ internal sealed class HandicapWatch
         Current = handicap;
     }
 
+    /// <summary>Each leadership gets the whole wait for an overload, whatever this node has lacked before.</summary>
+    public void RestartOverloadWait() => _run = null;
+
     public bool IsRecent(Instant now) => Current != Handicap.None && now - Verdict!.AskedAt < GapMax;
 
     public bool HasLasted(TimeSpan time) => HasLasted(Handicap.Overload, time);
