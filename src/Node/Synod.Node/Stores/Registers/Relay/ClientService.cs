@@ -48,11 +48,11 @@ internal sealed class ClientService(StoreContext context)
         _isolation.SampleCondition(now, voters.Count > 0 && voters.Count(context.Hears) <= voters.Count / 2);
         if (voters.Count > 2)
         {
-            _lateVoters.Look(now, voters);
+            _lateVoters.Look(now, voters, proofs);
         }
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
-            Take(verdict, self, voters);
+            Take(now, verdict, self, voters);
         }
         var isRelieved = context.Links.Proofs.TakeRelief();
         if (isRelieved)
@@ -77,10 +77,11 @@ internal sealed class ClientService(StoreContext context)
             : ClientAdvice.Use;
     }
 
-    private void Take(MemberVerdict verdict, NodeId self, IReadOnlyList<NodeId> voters)
+    private void Take(Instant now, MemberVerdict shared, NodeId self, IReadOnlyList<NodeId> voters)
     {
+        var verdict = _lateVoters.AddTo(now, shared);
         var ranking = new Ranking(verdict, voters, StoreName.Registers.Number);
-        _own.Take(verdict, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
+        _own.Take(shared, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
         _hasFault = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter) && (_hasFault || AreOthersQuick(self));
 
         // Each member judges for all, because one behind a full line gets no answers in time for a verdict of its own.
