@@ -24,6 +24,9 @@ public interface INode
     /// <summary>The members of the cluster.</summary>
     IReadOnlyList<Member> Members { get; }
 
+    /// <summary>The removed members that a store may still need. They have no client URLs.</summary>
+    IReadOnlyList<Member> LeavingMembers => [];
+
     /// <summary>The users and roles that this node has applied. The cluster can have newer ones.</summary>
     AccessState Access { get; }
 

@@ -83,6 +83,14 @@ public sealed class KeyValueNode : INode
     public IReadOnlyList<Member> Members => Node.Members;
 
     /// <inheritdoc/>
+    public IReadOnlyList<Member> LeavingMembers =>
+    [
+        .. from m in Node.Membership.List?.Members ?? []
+           where m.Role == MemberRole.Leaving
+           select new Member(m.Id, m.PublicId, m.Name, [m.PeerUrl], []) { IsLearner = true },
+    ];
+
+    /// <inheritdoc/>
     public AccessState Access => RequiredUsers.ForClients(_service.Access, _requiresUsers);
 
     /// <summary>The state of the log, also while <see cref="Access"/> is provisional.</summary>

@@ -109,7 +109,7 @@ internal sealed class MemberActions(
 
     public async Task RemoveAsync(string member)
     {
-        var found = await FindAsync(member).ConfigureAwait(false);
+        var found = await FindAsync(member, withLeaving: true).ConfigureAwait(false);
         var content = await ReadContentAsync(found).ConfigureAwait(false);
         if (content?.LacksRoomFor(found.Name) == true)
         {
@@ -117,7 +117,16 @@ internal sealed class MemberActions(
                 + "delete objects");
         }
         var request = new MemberRemoveRequest { ID = found.ID };
-        var answer = await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
+        MemberRemoveResponse answer;
+        try
+        {
+            answer = await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
+        }
+        catch (EtcdException e) when (e.Outcome == RequestOutcome.Unknown)
+        {
+            throw new EtcdException(e.Status, e.Outcome, $"{e.Message}; a store may still need {member}, so keep it "
+                + "and its disk, even if the list no longer shows it. Repeat this command to wait again");
+        }
         output.WriteLine($"{member} is removed. If it runs, leave it running: it stops when it is no longer needed.");
         Folders?.Removed(answer.Members, found.Name);
         if (content is { IsPlaced: true })
@@ -150,7 +159,7 @@ internal sealed class MemberActions(
     /// <summary>The old member leaves only after the new one votes, so the number of copies never falls.</summary>
     public async Task ReplaceAsync(string old, string name, string peerUrl)
     {
-        var leaving = await FindAsync(old).ConfigureAwait(false);
+        var leaving = await FindAsync(old, withLeaving: true).ConfigureAwait(false);
         if (leaving.Name == name || leaving.PeerURLs.Contains(peerUrl))
         {
             throw Refusal("the new member needs another name and address. To replace only the disk of a member, start "
@@ -268,12 +277,13 @@ internal sealed class MemberActions(
         return Task.Delay(PollInterval, cancellation);
     }
 
-    private async Task<IList<Member>> CurrentAsync() => (await client.CallAnyAsync(
-        (invoker, o) => new Cluster.ClusterClient(invoker).MemberListAsync(new() { Linearizable = true }, o),
+    private async Task<IList<Member>> CurrentAsync(bool withLeaving = false) => (await client.CallAnyAsync(
+        (invoker, o) => new Cluster.ClusterClient(invoker)
+            .MemberListAsync(new() { Linearizable = true, WithLeaving = withLeaving }, o),
         isChange: false, cancellation).ConfigureAwait(false)).Members;
 
-    private async Task<Member> FindAsync(string member) =>
-        (await CurrentAsync().ConfigureAwait(false))
+    private async Task<Member> FindAsync(string member, bool withLeaving = false) =>
+        (await CurrentAsync(withLeaving).ConfigureAwait(false))
             .FirstOrDefault(m => m.Name == member || IdOf(m) == member || m.PeerURLs.Contains(member))
         ?? throw Refusal($"the cluster has no member {member}; synod member list shows the members");
 

@@ -1,3 +1,4 @@
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
@@ -64,6 +65,137 @@ public sealed class RemovalFromGroupTests
             await AssertGroupServesAsync(cluster);
         },
         members: 4);
+
+    /// <summary>Scripts take the refusal of an unknown member for a success.</summary>
+    [Fact]
+    public void A_repeated_removal_waits_again_until_no_group_needs_the_member() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, faulty, removed) = (cluster.Members[0], cluster.Members[2], cluster.Members[3]);
+            var removal = RemovalOf(removed, asked);
+            await StopGroupAsync(cluster, faulty);
+            removed.Stop();
+            cluster.Members.Remove(removed);
+            await cluster.PassAsync(5);
+
+            Assert.Equal("TimedOut", await cluster.Tools.AnswerAsync(asked.Process!, removal));
+            Assert.Equal("TimedOut", await cluster.Tools.AnswerAsync(cluster.Members[1].Process!, removal));
+            Assert.Equal(removal.PublicId, Assert.Single(asked.Process!.Keys.Service.LeavingMembers).PublicId);
+            var last = cluster.Tools.AnswerAsync(asked.Process!, removal);
+            await cluster.PassAsync(0.5);
+            faulty.Stop();
+            cluster.Tools.Start(faulty);
+            Assert.Equal("done", await last);
+
+            await cluster.Tools.AwaitRemovalAsync();
+            await cluster.PassAsync(2);
+            Assert.Equal("NotFound", await cluster.Tools.AnswerAsync(asked.Process!, removal));
+        },
+        members: 4);
+
+    /// <summary>The asked member lacks the code of the group, so only the reports of its peers show the vote.</summary>
+    [Fact]
+    public void A_member_without_a_copy_answers_when_the_group_has_followed() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, removed) = (cluster.Members[0], cluster.Members[3]);
+            RestartWithoutGroup(asked);
+            await cluster.PassAsync(8);
+            SlowGroup(cluster);
+
+            Assert.True(await RemoveAsync(cluster, removed, asked));
+            ReplaceDisk(cluster, asked);
+
+            await AssertGroupServesAsync(cluster);
+        },
+        members: 4);
+
+    [Fact]
+    public void A_member_without_a_copy_waits_for_a_group_without_a_leader() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, removed) = (cluster.Members[0], cluster.Members[3]);
+            RestartWithoutGroup(asked);
+            removed.Stop();
+            await cluster.PassAsync(8);
+
+            await RemoveAsync(cluster, removed, asked);
+            ReplaceDisk(cluster, asked);
+
+            await AssertGroupServesAsync(cluster);
+        },
+        members: 4);
+
+    [Theory]
+    [InlineData(3, 0.0)]
+    [InlineData(4, 0.0)]
+    [InlineData(4, 5.0)]
+    public void The_removal_of_a_dead_leader_of_the_group_succeeds(int members, double secondsDead) => LedCluster.Run(
+        async cluster =>
+        {
+            var removed = cluster.Members.Single(static member =>
+                member.Process!.Find(NodeWorld.Group)!.Log!.Status.Leader == member.Process.Record.Node);
+            removed.Stop();
+            await cluster.PassAsync(secondsDead);
+
+            Assert.True(await RemoveAsync(cluster, removed, cluster.OtherThan(removed)));
+        },
+        members: members);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_removal_of_a_learner_waits_for_no_group_without_a_leader(bool isDead) => LedCluster.Run(
+        async cluster =>
+        {
+            var learner = await cluster.Tools.AddLearnerAsync();
+            await cluster.PassAsync(5);
+            await StopGroupAsync(cluster, cluster.Members[1]);
+            await StopGroupAsync(cluster, cluster.Members[2]);
+            if (isDead)
+            {
+                learner.Stop();
+            }
+            await cluster.PassAsync(5);
+
+            Assert.True(await RemoveAsync(cluster, learner, cluster.Members[0]));
+        });
+
+    [Fact]
+    public void A_member_answers_its_own_removal() => LedCluster.Run(
+        async cluster => Assert.True(await RemoveAsync(cluster, cluster.Members[3], cluster.Members[3])),
+        members: 4);
+
+    [Theory]
+    [InlineData(0.0)]
+    [InlineData(0.3)]
+    [InlineData(1.0)]
+    [InlineData(2.0)]
+    public void A_dead_member_is_removed_while_a_group_begins(double seconds) => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, removed) = (cluster.Members[0], cluster.Members[3]);
+            removed.Stop();
+            asked.Stop();
+            cluster.World.Stores.Add(NodeWorld.Tree);
+            cluster.Tools.Start(asked, [.. cluster.World.Stores]);
+            await cluster.Tools.UntilAsync(
+                static () => "no store begins", () => asked.Reachable?.Find(NodeWorld.Tree) is not null);
+            await cluster.PassAsync(seconds);
+
+            Assert.True(await RemoveAsync(cluster, removed, asked));
+        },
+        members: 4);
+
+    private static RemoveMember RemovalOf(NodeMachine removed, NodeMachine asked) =>
+        new(OperatorTools.EntryOf(removed.Settings.Name, asked.Process!.Keys.Node.Membership.List)!.PublicId);
+
+    private static void RestartWithoutGroup(NodeMachine member)
+    {
+        member.Stop();
+        member.Settings = member.Settings with { Flags = [StoreName.Registers], LacksCodeOf = NodeWorld.Group };
+        member.Start();
+    }
 
     private static void SlowGroup(LedCluster cluster) => cluster.Members.ForEach(static member =>
         member.ActorFault = new ActorFault("core", Number: 1) { Pause = TimeSpan.FromMilliseconds(50) });

@@ -17,7 +17,7 @@ internal sealed class ClusterService(GrpcService service, INode node, ApiIdentit
     public GrpcMethod[] Methods =>
     [
         service.Unary("MemberList", MemberListRequest.Parser, (request, answer) => new MessageReadCall(
-            request.Linearizable, answer, _ => new MemberListResponse { Header = Header, Members = { Members } })),
+            request.Linearizable, answer, _ => Listed(request))),
         Change(
             "MemberAdd", MemberAddRequest.Parser, static r => new AddMember(UrlIn(r.PeerURLs), r.IsLearner, NameIn(r)),
             Added),
@@ -35,14 +35,16 @@ internal sealed class ClusterService(GrpcService service, INode node, ApiIdentit
     /// <summary>Its revision is 0, because the members are not part of the store.</summary>
     private ResponseHeader Header => identity.Now.Header(0);
 
-    private IEnumerable<Member> Members => node.Members.Select(static member => new Member
+    private IEnumerable<Member> Members => node.Members.Select(MessageOf);
+
+    private static Member MessageOf(Engine.Member member) => new()
     {
         ID = member.PublicId,
         Name = member.Name,
         PeerURLs = { member.PeerUrls },
         ClientURLs = { member.ClientUrls },
         IsLearner = member.IsLearner,
-    });
+    };
 
     private static string UrlIn(IList<string> urls) =>
         urls is [var text] && NodeUrl.TryParsePeer(text, out var url, out _) && !url.IsWildcard && IsPlain($"{url}")
@@ -71,6 +73,12 @@ internal sealed class ClusterService(GrpcService service, INode node, ApiIdentit
             _ => "the previous change of members is still in progress, or the other voters have not proved that they "
                 + "have and serve every store (see synod status); try again later",
         }),
+    };
+
+    private MemberListResponse Listed(MemberListRequest request) => new()
+    {
+        Header = Header,
+        Members = { Members, request.WithLeaving ? node.LeavingMembers.Select(MessageOf) : [] },
     };
 
     private MemberAddResponse Added(MemberList list) => new()

@@ -11,6 +11,7 @@ namespace Synod.Engine.Membership;
 /// <remarks>
 /// An operator may switch a member off as soon as its removal is answered. So that answer waits until each log has a
 /// leader without the member. Only the promises of the new voters show that their disks have the removal.
+/// A repeated removal waits in the same way, because scripts take the refusal of an unknown member for a success.
 /// </remarks>
 internal sealed class OperatorChanges(
     NodeContext node, ChangeGate gate, ChangeProgress progress, Action<Instant, MemberList> propose)
@@ -54,6 +55,10 @@ internal sealed class OperatorChanges(
         {
             return;
         }
+        if (view is not null && _proposed is null)
+        {
+            _removal ??= EarlierRemovalIn(view.List);
+        }
         if (_removal is { } removal)
         {
             AwaitNewVoters(now, removal, view);
@@ -86,6 +91,21 @@ internal sealed class OperatorChanges(
 
     /// <summary>Only a leader of the new voters drops a member from the list.</summary>
     private static bool HasDropped(MemberBoard log, NodeId member) => log.List?.Find(member) is null;
+
+    private ChosenRemoval? EarlierRemovalIn(MemberList list) => _request!.Change is RemoveMember remove
+        && list.Members.LastOrDefault(m => m.PublicId == remove.PublicId) is { Role: MemberRole.Leaving } member
+            ? new ChosenRemoval(list, member.Id)
+            : null;
+
+    /// <summary>Only the peers know about a group of which this node has no copy.</summary>
+    private bool MayAnyGroupNeed(NodeId member)
+    {
+        var copies = node.Members.Groups.Where(static group => group.List is not null).ToList();
+        return copies.Exists(group => MayNeed(group, member))
+            || node.Members.Catalogue.Stores.Any(store => store.HasLog
+                && !copies.Exists(group => group.Group == store.Number)
+                && progress.ReportOf(store.Number)?.Voters.IsVoter(member) != false);
+    }
 
     /// <summary>
     /// A group that runs without the member loses nothing when it is switched off. But until the group has dropped a
@@ -124,8 +144,7 @@ internal sealed class OperatorChanges(
     {
         removal.IsStored |= view is not null;
         // Group 0 drops a member after all other groups. Their reports end then.
-        var isNeeded = !HasDropped(node.Members, removal.Member)
-            && node.Members.Groups.Any(group => MayNeed(group, removal.Member));
+        var isNeeded = !HasDropped(node.Members, removal.Member) && MayAnyGroupNeed(removal.Member);
         if (removal.IsStored && !isNeeded)
         {
             End().Done(removal.List);

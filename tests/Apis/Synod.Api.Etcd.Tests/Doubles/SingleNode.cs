@@ -51,6 +51,8 @@ public sealed class SingleNode : INode, IDisposable
 
     public IReadOnlyList<Member> Members { get; set; }
 
+    public IReadOnlyList<Member> LeavingMembers { get; } = [new(new NodeId(2), 0xabc2, "n2", ["http://n2:2380"], [])];
+
     /// <summary>The failure of every write and every linearizable read; null for none.</summary>
     public Failure? FailWith { get; set; }
 

@@ -163,6 +163,16 @@ public sealed class GatewayTests : IAsyncLifetime
         Assert.Equal(_api.Address, list.RootElement.GetProperty("members")[0].GetProperty("clientURLs")[0].GetString());
     }
 
+    [Theory]
+    [InlineData("{}", "n1")]
+    [InlineData("""{"withLeaving":true}""", "n1 n2")]
+    public async Task The_list_has_the_leaving_members_only_on_request(string request, string names)
+    {
+        using var list = await PostAsync("/v3/cluster/member/list", request);
+        var members = list.RootElement.GetProperty("members").EnumerateArray();
+        Assert.Equal(names, string.Join(' ', members.Select(static member => member.GetProperty("name").GetString())));
+    }
+
     [Fact]
     public async Task A_large_value_can_be_written_and_read()
     {

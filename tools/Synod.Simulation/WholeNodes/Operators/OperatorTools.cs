@@ -238,13 +238,17 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
     }
 
     /// <returns>Whether the member has answered that the change is done.</returns>
-    public async Task<bool> AskAsync(NodeProcess process, MemberChange change)
+    public async Task<bool> AskAsync(NodeProcess process, MemberChange change) =>
+        await AnswerAsync(process, change) == "done";
+
+    /// <returns>"done", or the name of the refusal or failure. It is null if the process has ended.</returns>
+    public async Task<string?> AnswerAsync(NodeProcess process, MemberChange change)
     {
         var request = new Request(change);
         process.Keys.Node.Submit(request);
         var answer = await NodeClients.AwaitAsync(process, request.Ended.Task);
         world.Scheduler.Say($"{change}: {answer}");
-        return answer == "done";
+        return answer;
     }
 
     public static MemberEntry? EntryOf(string name, MemberList? list) =>
