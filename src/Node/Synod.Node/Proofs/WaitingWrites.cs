@@ -26,11 +26,14 @@ internal sealed class WaitingWrites(TimeSpan stepMax)
         {
             _burstEnd = requests.Asked;
         }
-        // Short requests fill no line, so they wait behind other traffic.
-        _hasQueue = requests.Asked > _burstEnd || work.RequestBytes < LaneProbe.LongBytes;
+        // Requests that wait longer than their length explains are behind other traffic, or would time out.
+        var explained = BurstTime * work.RequestBytes / LaneProbe.LongBytes;
+        _hasQueue = requests.Asked > _burstEnd || _gauge.Wait > explained;
     }
 
-    /// <summary>One burst may take its time on a narrow line, unless later requests wait behind it.</summary>
+    /// <summary>
+    /// One burst may take half a second for each 16 KiB on a narrow line, unless later requests wait behind it.
+    /// </summary>
     /// <param name="progress">The longest <see cref="LinkDelay.Progress"/> of the data lanes.</param>
     public bool IsExplainedBy(TimeSpan progress) => !_hasQueue && progress >= BurstTime;
 }
