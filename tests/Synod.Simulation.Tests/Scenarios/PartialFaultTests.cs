@@ -114,6 +114,14 @@ public sealed class PartialFaultTests
     [InlineData(822550664806)]
     public void A_leader_steps_aside_if_another_store_fills_the_line_to_it(ulong seed) => Run(null, seed);
 
+    /// <summary>A single write of 64 KiB needs longer on that line than its client waits.</summary>
+    [Fact]
+    public void A_leader_steps_aside_if_one_burst_times_out_on_its_line() => RunIdleOnNarrowLines(seed: 11280);
+
+    /// <summary>The notice of its peers needs more than six seconds.</summary>
+    [Fact]
+    public void A_member_with_late_heartbeats_leaves_the_balancer_by_itself() => RunIdleOnNarrowLines(seed: 10809);
+
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
         new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)
@@ -121,6 +129,12 @@ public sealed class PartialFaultTests
             Busy = NodeWorld.Tree,
             RemovesVictim = true,
         });
+
+    private static void RunIdleOnNarrowLines(ulong seed)
+    {
+        var drawn = new PartialFaultWorld(seed, null).Combination;
+        Run(drawn with { Place = Place.AllLinks, Manner = Manner.Crawls, Traffic = Traffic.Idle }, seed);
+    }
 
     private static void Run(Combination? combination, ulong seed = 1)
     {
