@@ -59,6 +59,10 @@ internal sealed class ChangeForwarding(
         {
             return false;
         }
+        foreach (ref var later in pending[count..])
+        {
+            later.AwaitsOutcome = false; // If it was forwarded before, this node has taken it back.
+        }
         context.Counters.Forwarded += count;
         (key.Stage, key.InRound) = (Stage.Forwarding, 0);
         (key.ForwardedTo, key.WaitsSince) = (preferred, context.Now);
@@ -145,10 +149,23 @@ internal sealed class ChangeForwarding(
             else if (status == ChangeStatus.Overtaken)
             {
                 change.Renumber(context.Ballots); // A peer sends this outcome only when its value is chosen.
+                RenumberUnsent(key.Pending[(place + 1)..]);
             }
             break;
         }
         return !key.AwaitsOutcomes;
+    }
+
+    /// <summary>A new number would overtake the changes behind it, and their new numbers the next ones.</summary>
+    private void RenumberUnsent(Span<PendingChange> later)
+    {
+        foreach (ref var change in later)
+        {
+            if (change is { IsChange: true, Request: not null, FirstRound: null })
+            {
+                change.Renumber(context.Ballots);
+            }
+        }
     }
 
     private void Send(KeyProposer key, NodeId to, in PendingChange change, ulong forgetBelow, Patch? patch)
