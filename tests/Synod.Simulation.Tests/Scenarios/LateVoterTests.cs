@@ -38,6 +38,24 @@ public sealed class LateVoterTests
         Assert.False(cluster.IsOffered(late));
     });
 
+    /// <summary>Most commands still succeed, and no member can do better than another.</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_balancer_keeps_a_member_if_all_are_late(int members) => Run(
+        async cluster =>
+        {
+            cluster.Members.ForEach(member => Delay(cluster, member, LateMilliseconds));
+            await cluster.PassAsync(20);
+
+            for (var look = 0; look < 60; look++)
+            {
+                Assert.Contains(cluster.Members, static member => RelayOf(member).TakesClients);
+                await cluster.PassAsync(0.5);
+            }
+        },
+        members: members);
+
     private static NodeMachine Follower(LedCluster cluster) => cluster.Members.Except(cluster.Leaders).First();
 
     private static void Delay(LedCluster cluster, NodeMachine member, int milliseconds)

@@ -9,14 +9,17 @@ namespace Synod.Node.Proofs;
 /// <summary>Causes verdicts while requests wait on any member, and lets the stores act on them.</summary>
 internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
 {
+    /// <summary>It bridges the time between a request that has timed out and the next one.</summary>
+    public static readonly TimeSpan ReportHoldsFor = TimeSpan.FromSeconds(4);
+
     private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(3);
 
-    /// <summary>It bridges the time between a request that has timed out and the next one.</summary>
-    private static readonly TimeSpan ReportHoldsFor = TimeSpan.FromSeconds(4);
-
     private readonly ProofLinks _links = context.Links.Proofs;
     private readonly SortedList<uint, WaitingWrites> _writes = [];
+
+    public static bool NeedsVerdict(Instant now, Instant reportedAt, IProofSource proofs) =>
+        proofs.Last is not { } last || (reportedAt > last.AskedAt && now - last.AskedAt >= AskEvery);
 
     /// <summary>See <see cref="MemberVerdict.Waiting"/>. Any thread may call it.</summary>
     public List<(NodeId Member, uint Store)> WaitingAt(Instant now) =>
@@ -75,7 +78,7 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
             {
                 _links.Waits.TryRemove(wait);
             }
-            else if (proofs.Last is not { } last || (wait.Value > last.AskedAt && now - last.AskedAt >= AskEvery))
+            else if (NeedsVerdict(now, wait.Value, proofs))
             {
                 proofs.Ask();
             }

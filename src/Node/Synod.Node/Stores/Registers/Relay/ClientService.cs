@@ -27,12 +27,9 @@ internal sealed class ClientService(StoreContext context)
     /// <summary>It bridges the time to the next verdict of a peer, and the way of its notice.</summary>
     private static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
 
-    /// <summary>Commands then time out, and the notice of a peer would be stuck on the same line.</summary>
-    private static readonly TimeSpan LateRoundTrip = TimeSpan.FromSeconds(3);
-
     private readonly HandicapWatch _own = new();
+    private readonly LateVoters _lateVoters = new(context);
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
-    private readonly WaitGauge _lateness = new(context.Settings.HeartbeatInterval * 2);
 
     /// <summary>Without its clients the node looks sound, and they would come back at once.</summary>
     private readonly Backoff _absences = new(TimeSpan.FromSeconds(5), factor: 2, TimeSpan.FromMinutes(10));
@@ -49,15 +46,15 @@ internal sealed class ClientService(StoreContext context)
         var self = context.Keys.Node.Status.Self;
         var voters = context.Board.List?.Voters.Voters ?? [];
         _isolation.SampleCondition(now, voters.Count > 0 && voters.Count(context.Hears) <= voters.Count / 2);
-        _lateness.SampleCondition(now, IsLateForMajority(voters));
+        if (voters.Count > 2)
+        {
+            _lateVoters.Look(now, voters, proofs);
+        }
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
-            Take(verdict, self, voters);
+            Take(now, verdict, self, voters);
         }
-        // The first round trips after a pause of either process are long too.
-        var confirmedAfter = 2 * context.Settings.ElectionTimeout;
-        var hasNotice = context.Links.Proofs.TakeRelief();
-        var isRelieved = hasNotice || _lateness.Wait >= confirmedAfter;
+        var isRelieved = context.Links.Proofs.TakeRelief();
         if (isRelieved)
         {
             _relievedUntil = now + ReliefHoldsFor;
@@ -74,20 +71,17 @@ internal sealed class ClientService(StoreContext context)
         {
             proofs.Ask();
         }
-        _advice = _isolation.Wait >= confirmedAfter ? ClientAdvice.CutOff
+        _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
             : _hasFault || now < _relievedUntil || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _avoidedUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
 
-    /// <summary>Every majority of fewer than three voters has all of them, so none can do better.</summary>
-    private bool IsLateForMajority(IReadOnlyList<NodeId> voters) => voters.Count > 2
-        && voters.Count(voter => context.Keys.Node.RoundTripOf(voter) < LateRoundTrip) <= voters.Count / 2;
-
-    private void Take(MemberVerdict verdict, NodeId self, IReadOnlyList<NodeId> voters)
+    private void Take(Instant now, MemberVerdict shared, NodeId self, IReadOnlyList<NodeId> voters)
     {
+        var verdict = _lateVoters.AddTo(now, shared);
         var ranking = new Ranking(verdict, voters, StoreName.Registers.Number);
-        _own.Take(verdict, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
+        _own.Take(shared, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
         _hasFault = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter) && (_hasFault || AreOthersQuick(self));
 
         // Each member judges for all, because one behind a full line gets no answers in time for a verdict of its own.
