@@ -109,8 +109,13 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
             IsProved(probe) && probe.Duration > Proof.QuickStepMax + (2 * roundTrip);
 
         // Without room beside the heartbeats, no leader would outlast its election.
-        bool HasSlowControl(NodeId peer) => ProbesOf(peer) is var (paced, control) && IsProved(paced[0])
-            && (!IsProved(control) || IsSlow(control, RoundTripTo(peer)));
+        bool HasSlowControl(NodeId peer)
+        {
+            var (paced, control) = ProbesOf(peer);
+            // Far away, the probe that it follows leaves it less time than a quick step may take.
+            var hadTime = paced[0].Duration + Proof.QuickStepMax + (2 * RoundTripTo(peer)) < Proof.StepTimeMax;
+            return IsProved(control) ? IsSlow(control, RoundTripTo(peer)) : IsProved(paced[0]) && hadTime;
+        }
 
         // A fast lane says nothing about the other one.
         bool IsFast(NodeId peer)
