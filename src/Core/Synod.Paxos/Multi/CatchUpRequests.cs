@@ -5,7 +5,7 @@ namespace Synod.Paxos.Multi;
 /// answer is complete, when its next decree is overdue, or when its peer has fallen silent and another one can answer.
 /// </summary>
 internal sealed class CatchUpRequests(
-    ReplicaContext context, LogLearner learner, Connectivity connectivity, PeersAhead ahead)
+    ReplicaContext context, LogLearner learner, LogProposer proposer, Connectivity connectivity, PeersAhead ahead)
 {
     /// <summary>
     /// The most requests in a row without an answer. The last ones are a second apart, which is enough for a peer that
@@ -50,7 +50,7 @@ internal sealed class CatchUpRequests(
         }
         if (_isOpen && learner.ChosenUpTo < _last)
         {
-            var isReplaced = CanReplaceSilentPeer();
+            var isReplaced = CanReplaceSilentPeer() || CanLeaderAvoidBacklog();
             if (context.Now < _retryAt + context.Delays.OfCatchUp(_peer).BeforeReplace && !isReplaced)
             {
                 return;
@@ -181,6 +181,15 @@ internal sealed class CatchUpRequests(
     /// </summary>
     private bool CanReplaceSilentPeer() =>
         connectivity.LastHeartbeatOf(_peer) is null && !ahead.Contains(_peer) && NextPeer(_peer) != NodeId.None;
+
+    /// <summary>
+    /// All clients wait for a new leader that lags. It has often asked its predecessor, whose full line has caused the
+    /// election.
+    /// </summary>
+    private bool CanLeaderAvoidBacklog() => proposer.IsLeading && _attempts == 0 && HasBacklog(_peer)
+        && NextPeer(_peer) is var other && other != NodeId.None && other != _failed && !HasBacklog(other);
+
+    private bool HasBacklog(NodeId peer) => context.Delays.OfVotes(peer).Progress > TimeSpan.Zero;
 
     private void Send(NodeId peer)
     {
