@@ -27,4 +27,9 @@ public sealed class SeedTests(ITestOutputHelper output)
     [InlineData(1969)] // Old decrees were served before their last record was durable: two decrees in one slot.
     public void Seeds_that_once_found_something_find_nothing_any_more(ulong seed) =>
         Assert.Empty(RandomWorld.Run(RandomWorld.AverageOptionsOf(seed)).Violations);
+
+    /// <summary>The leader steps aside three seconds after the healing, which prolongs a lease.</summary>
+    [Fact]
+    public void Leases_are_judged_after_the_last_stalled_write() =>
+        Assert.Empty(LogWorlds.Log.Run(new SeedRun(338002505747)).Violations);
 }

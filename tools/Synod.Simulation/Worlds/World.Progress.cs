@@ -1,5 +1,6 @@
 using Synod.KeyValue;
 using Synod.KeyValue.Leases;
+using Synod.Paxos;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Judges;
 using Synod.Simulation.Nodes;
@@ -12,6 +13,9 @@ internal sealed partial class World
     private const int SlowReadersFactor = 6;
 
     private static readonly TimeSpan LeaseDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>A write that began in a stall outlasts the healing, and its leader can still step aside.</summary>
+    private Instant _stallsEnd;
 
     /// <summary>
     /// Demands that the core gets on: new requests on every node of it are done, and all nodes become alike.
@@ -37,6 +41,10 @@ internal sealed partial class World
                 .Concat(_clients.Select(c => c.Pending).OfType<Operation>());
             Judges.Verdicts.Add("liveness", $"not done after {most}: {string.Join("; ", open)}: {Describe()}");
             return;
+        }
+        if (Scheduler.Now < _stallsEnd)
+        {
+            Run(_stallsEnd - Scheduler.Now);
         }
         DemandLeasesEnd(nodes);
         if (!Until(most, () => nodes.Select(m => m.Life?.Node?.State.AppliedUpTo).Distinct().ToList() is [not null]))

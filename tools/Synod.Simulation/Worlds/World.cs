@@ -206,6 +206,7 @@ internal sealed partial class World
         }
         foreach (var machine in core.Select(i => Machines[i]))
         {
+            _stallsEnd = machine.Disk.StalledUntil > _stallsEnd ? machine.Disk.StalledUntil : _stallsEnd;
             machine.Disk.MakePerfect();
             machine.Medium.CapacityBytes = long.MaxValue;
             machine.Resume();
