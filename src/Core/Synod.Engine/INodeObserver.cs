@@ -21,6 +21,12 @@ public interface INodeObserver
     {
     }
 
+    /// <summary>This node campaigns, because writes wait for the full lines of the leader.</summary>
+    /// <param name="leader">That leader.</param>
+    void TakingOver(NodeId leader)
+    {
+    }
+
     /// <summary>A link to a peer was opened or closed.</summary>
     void Link(NodeId peer, bool up, string? reason);
 

@@ -116,11 +116,24 @@ public sealed class PartialFaultTests
 
     /// <summary>A single write of 64 KiB needs longer on that line than its client waits.</summary>
     [Fact]
-    public void A_leader_steps_aside_if_one_burst_times_out_on_its_line() => RunIdleOnNarrowLines(seed: 11280);
+    public void A_leader_steps_aside_if_one_burst_times_out_on_its_line() => RunNarrow(11280, Traffic.Idle);
 
-    /// <summary>The notice of its peers needs more than six seconds.</summary>
+    /// <summary>The queue of its control lane grows, so a late notice of its peers would need six seconds.</summary>
     [Fact]
-    public void A_member_with_late_heartbeats_leaves_the_balancer_by_itself() => RunIdleOnNarrowLines(seed: 10809);
+    public void A_member_with_late_heartbeats_is_told_in_time_to_leave_the_balancer() => RunNarrow(10809, Traffic.Idle);
+
+    /// <summary>The answers to its own questions arrive too late for a verdict.</summary>
+    [Theory]
+    [InlineData(20282, false)]
+    [InlineData(20338, true)]
+    [InlineData(20259, true)]
+    [InlineData(30414, true)]
+    public void A_follower_takes_over_from_a_leader_with_late_heartbeats(ulong seed, bool isBusy) =>
+        RunNarrow(seed, isBusy ? Traffic.LongWrites : Traffic.Idle);
+
+    [Fact]
+    public void A_new_leader_does_not_catch_up_over_the_full_line_of_the_old_one() =>
+        RunNarrow(20406, Traffic.LongWrites);
 
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
@@ -130,10 +143,10 @@ public sealed class PartialFaultTests
             RemovesVictim = true,
         });
 
-    private static void RunIdleOnNarrowLines(ulong seed)
+    private static void RunNarrow(ulong seed, Traffic traffic)
     {
         var drawn = new PartialFaultWorld(seed, null).Combination;
-        Run(drawn with { Place = Place.AllLinks, Manner = Manner.Crawls, Traffic = Traffic.Idle }, seed);
+        Run(drawn with { Place = Place.AllLinks, Manner = Manner.Crawls, Traffic = traffic }, seed);
     }
 
     private static void Run(Combination? combination, ulong seed = 1)

@@ -61,9 +61,19 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
             _wanted ??= new WantedLeader(node, host, proofs);
             _wanted.Look(now);
         }
-        if (host.IsLeading && now - _asked.At >= _timeout)
+        if (now - _asked.At < _timeout)
+        {
+            return;
+        }
+        if (host.IsLeading)
         {
             AskIfNeeded(now);
+        }
+        else if (_wanted?.ShouldTakeOver(now) == true && IsElectable(now))
+        {
+            _asked = (now, _asked.Place, TimesAsked(now));
+            node.Observer.TakingOver(_wanted.LastLeader);
+            host.Campaign(now);
         }
     }
 

@@ -15,7 +15,11 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <summary>A drain waits for the transfer, and a priority does not.</summary>
     private static readonly TimeSpan DrainedWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>From this round trip on, a leader's own verdict can lack the answers of its peers.</summary>
+    private static readonly TimeSpan LateRoundTrip = TimeSpan.FromMilliseconds(250);
+
     private readonly NodeId _self = node.Options.Self;
+    private readonly WaitGauge _leaderLateness = new(node.Options.Replica.HeartbeatInterval * 2);
     private readonly HandicapWatch _own = new();
 
     /// <summary>Every voter counts the leaders with a backlog, because an overload moves with the leadership.</summary>
@@ -31,6 +35,9 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <summary>Since when this node leads beside a voter with a higher standing.</summary>
     private Instant _outrankedSince;
 
+    /// <summary>It stays while no leader is heard.</summary>
+    public NodeId LastLeader => _leader;
+
     private int OwnRank => proofs.StandingOf(_self).Rank;
 
     /// <summary>Whether this node should leave the first attempt of an election to the others.</summary>
@@ -39,12 +46,14 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     public void Look(Instant now)
     {
         FollowLeader(now);
+        _leaderLateness.SampleCondition(now, host.RoundTripOf(_leader) >= LateRoundTrip);
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
             var ranking = RankingAt(now);
             var handicap = host.IsLeading ? ranking.HandicapOfLeader(_self) : ranking.HandicapOf(_self);
             _own.Take(verdict, handicap, ranking.HasWideLinesBeside(_self));
-            _hadLeaderHandicap = ranking.HandicapOfLeader(_leader) != Handicap.None;
+            _hadLeaderHandicap = ranking.HandicapOfLeader(_leader) != Handicap.None
+                || (_leaderLateness.Wait > TimeSpan.Zero && ranking.WaitsForNarrowLeader(_leader));
             if (_hadLeaderHandicap)
             {
                 _backlogs.Prolong(now);
@@ -65,6 +74,19 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <param name="patience">The least time for a fault.</param>
     public bool ShouldStepAside(Instant now, TimeSpan patience) => _own.IsRecent(now) && _own.HasLasted(patience)
         && _own.IsConfirmed(_backlogs.WaitAt(now));
+
+    /// <summary>Whether this node is the best successor of a leader that cannot judge its own backlog.</summary>
+    public bool ShouldTakeOver(Instant now)
+    {
+        if (_leaderLateness.Wait < _backlogs.WaitAt(now))
+        {
+            return false;
+        }
+        var ranking = RankingAt(now);
+        var serving = host.Configuration.Voters.Where(ranking.Serves);
+        return ranking.WaitsForNarrowLeader(_leader)
+            && node.Members.BestFirst(now, host.Configuration, serving).FirstOrDefault() == _self;
+    }
 
     /// <summary>Those of the voters that lack the handicap of this leader.</summary>
     public IEnumerable<NodeId> Better(Instant now, IEnumerable<NodeId> voters) =>
@@ -125,6 +147,7 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
                 _backlogs.Fail(now);
             }
             _own.RestartOverloadWait();
+            _leaderLateness.Excuse();
             _leader = host.Leader;
             _hadLeaderHandicap = false;
             _wasLeaderPreferred = false;

@@ -189,6 +189,9 @@ public sealed class LogHost
     /// <inheritdoc cref="Replica.TransferLeadership"/>
     internal bool TryTransferLeadership(Instant now, NodeId to) => _replica.TransferLeadership(now, to, Output);
 
+    /// <inheritdoc cref="Replica.Campaign"/>
+    internal void Campaign(Instant now) => _replica.Campaign(now, Output);
+
     /// <summary>
     /// Asks the leader up to which slot a linearizable read must have applied; the answer is in
     /// <see cref="ReplicaOutput.Reads"/>.

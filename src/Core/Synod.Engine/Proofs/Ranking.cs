@@ -70,6 +70,15 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     public bool CanRelieve(NodeId member, NodeId leader) => Serves(member)
         && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, Needed), .. UnheardBy(leader, Needed)]));
 
+    /// <summary>
+    /// Whether writes wait for a leader whose lines are narrower than those of the others. The leader need not have
+    /// answered.
+    /// </summary>
+    public bool WaitsForNarrowLeader(NodeId leader) =>
+        verdict?.Waiting.Any(wait => wait.Store == store) == true && !Serves(leader) && HasWideLinesBeside(leader)
+        && (CopyOf(leader) is null || HasOwnSteps(leader))
+        && !voters.Any(voter => verdict.Of(voter) is not null && IsFast(leader, voter));
+
     /// <summary>Whether a member has caught up, and reaches all that a working leader reaches.</summary>
     public bool CanReplace(NodeId member, NodeId leader) =>
         Serves(member) && CopyOf(member) is { Works: true, IsDiskFull: false }

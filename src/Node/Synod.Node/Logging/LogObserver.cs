@@ -114,6 +114,13 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
     }
 
     /// <inheritdoc/>
+    public void TakingOver(NodeId leader)
+    {
+        var name = NameOf(leader);
+        log.TakingOver(name);
+    }
+
+    /// <inheritdoc/>
     public void CompactedForQuota(long revision) => log.CompactedForQuota(revision);
 
     /// <inheritdoc/>

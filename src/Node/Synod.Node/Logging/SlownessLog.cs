@@ -8,6 +8,10 @@ internal static partial class SlownessLog
     [LoggerMessage(LogLevel.Warning, "this leader cannot serve, and asks {Successor} to lead: {Why}")]
     public static partial void SteppingAside(this ILogger log, string successor, string why);
 
+    [LoggerMessage(
+        LogLevel.Warning, "writes wait for the full lines of {Leader}, so this member tries to lead; check their speed")]
+    public static partial void TakingOver(this ILogger log, string leader);
+
     [LoggerMessage(LogLevel.Information, "this member is being drained, and leaves its leaderships to the others")]
     public static partial void DrainBegun(this ILogger log);
 
