@@ -114,7 +114,7 @@ internal sealed class TestCluster : IAsyncDisposable
         var cluster = new TestCluster(output, await SynodExecutable.PathAsync(), places, relays);
         try
         {
-            if (places[0].PeerPort != 0)
+            if (places is [{ PeerPort: not 0 }, ..])
             {
                 cluster._turn = s_turns.GetOrAdd(cluster.Nodes[0].PeerUrl, static _ => new SemaphoreSlim(1));
                 await cluster._turn.WaitAsync();
