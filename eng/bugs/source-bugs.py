@@ -185,8 +185,8 @@ REGISTER_BUGS = [
          "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash), _lane);")]),
     ("register promised too early", "a promise leaves before it is durable", [
         (REGISTERS + "Messages/PacketReader.cs",
-         "context.Outbox.Send(from, context.RecordOfPromise(KeyHash.Of(key)), _lane);",
-         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(KeyHash.Of(key)), _lane);")]),
+         "context.Outbox.Send(from, context.RecordOfPromise(hash), _lane);",
+         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(hash), _lane);")]),
     ("forwarded change runs twice", "a register does not recognize a change that it keeps", [
         (REGISTERS + "Changes/ChangeApplication.cs", "if (kept.Id == id)", "if (kept.Id == id && !BUG)")]),
     ("forwarded change without a record", "a forwarded change that writes nothing is not kept", [
