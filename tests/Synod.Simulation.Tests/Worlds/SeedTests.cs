@@ -28,8 +28,9 @@ public sealed class SeedTests(ITestOutputHelper output)
     public void Seeds_that_once_found_something_find_nothing_any_more(ulong seed) =>
         Assert.Empty(RandomWorld.Run(RandomWorld.AverageOptionsOf(seed)).Violations);
 
-    /// <summary>The leader steps aside three seconds after the healing, which prolongs a lease.</summary>
-    [Fact]
-    public void Leases_are_judged_after_the_last_stalled_write() =>
-        Assert.Empty(LogWorlds.Log.Run(new SeedRun(338002505747)).Violations);
+    [Theory]
+    [InlineData(338002505747)] // The leader steps aside three seconds after the healing, which prolongs a lease.
+    [InlineData(377921612071)] // A write fails after the healing, so its node restarts.
+    public void Leases_are_judged_after_the_last_faulty_write(ulong seed) =>
+        Assert.Empty(LogWorlds.Log.Run(new SeedRun(seed)).Violations);
 }

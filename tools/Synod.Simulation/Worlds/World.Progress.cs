@@ -42,9 +42,11 @@ internal sealed partial class World
             Judges.Verdicts.Add("liveness", $"not done after {most}: {string.Join("; ", open)}: {Describe()}");
             return;
         }
-        if (Scheduler.Now < _stallsEnd)
+        // A write that was set to fail before the healing can have stopped a node since.
+        if (!Until(most, () => Scheduler.Now >= _stallsEnd && nodes.All(m => m.IsWell) && Leader() is not null))
         {
-            Run(_stallsEnd - Scheduler.Now);
+            Judges.Verdicts.Add("liveness", $"after the last stalled write, not all of the core run: {Describe()}");
+            return;
         }
         DemandLeasesEnd(nodes);
         if (!Until(most, () => nodes.Select(m => m.Life?.Node?.State.AppliedUpTo).Distinct().ToList() is [not null]))
