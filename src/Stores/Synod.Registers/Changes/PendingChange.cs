@@ -120,6 +120,8 @@ internal struct PendingChange
     {
         Id = Id with { Sequence = ballots.Next().Round };
         FirstRound = null;
-        (MayHaveHappened, WasForwarded, AwaitsOutcome) = (false, false, false);
+        MayHaveHappened = false;
+        WasForwarded = false;
+        AwaitsOutcome = false;
     }
 }

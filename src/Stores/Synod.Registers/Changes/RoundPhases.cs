@@ -61,7 +61,8 @@ internal sealed class RoundPhases(
         else if (!key.HasYielded && context.PeerRounds.Contains(context.Now, key.Hash))
         {
             // Otherwise the node of a busy key would outbid each round of another node, whose back-off then grows.
-            (key.Stage, key.HasYielded) = (Stage.Yielding, true);
+            key.Stage = Stage.Yielding;
+            key.HasYielded = true;
             table.Wait(key, context.PeerRounds.RestOf(context.Now, key.Hash));
         }
         else
