@@ -67,8 +67,11 @@ internal sealed class HandicapWatch
     public bool NeedsVerdict(Instant now) => Current != Handicap.None
         && now - Verdict!.DecidedAt >= (HasLasted(ConfirmedAfter) ? Pause : PauseBeforeConfirmed);
 
-    private bool HasBacklogLasted(TimeSpan time) =>
-        HasLasted(Handicap.Backlog, time) || (HasLasted(time) && _run?.Last - _run?.First >= OverloadTimeMin);
+    private bool HasBacklogLasted(TimeSpan time) => HasLasted(Handicap.Backlog, time) || HasOverloadLasted(time);
+
+    /// <summary>On fast lines, a probe passes now and then. So clean verdicts in between do not count.</summary>
+    private bool HasOverloadLasted(TimeSpan time) => Current == Handicap.Overload
+        && _run?.Last - _run?.First >= (time > OverloadTimeMin ? time : OverloadTimeMin);
 
     private bool HasLasted(Handicap least, TimeSpan time) =>
         Current >= least && Verdict!.AskedAt - _since[(int)least] >= time;
