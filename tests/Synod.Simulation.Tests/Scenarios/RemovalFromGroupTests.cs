@@ -162,6 +162,19 @@ public sealed class RemovalFromGroupTests
         });
 
     [Fact]
+    public void A_member_without_a_copy_removes_a_learner_while_a_group_has_no_leader() => LedCluster.Run(
+        async cluster =>
+        {
+            var learner = await cluster.Tools.AddLearnerAsync();
+            await cluster.PassAsync(5);
+            RestartWithoutGroup(cluster.Members[0]);
+            await StopGroupAsync(cluster, cluster.Members[1]);
+            await cluster.PassAsync(8);
+
+            Assert.True(await RemoveAsync(cluster, learner, cluster.Members[0]));
+        });
+
+    [Fact]
     public void A_member_answers_its_own_removal() => LedCluster.Run(
         async cluster => Assert.True(await RemoveAsync(cluster, cluster.Members[3], cluster.Members[3])),
         members: 4);

@@ -19,6 +19,7 @@ internal sealed class OperatorChanges(
     private MemberChangeRequest? _request;
     private Instant _since;
     private MemberList? _proposed;
+    private bool _removesVoter;
     private ChosenRemoval? _removal;
 
     /// <summary>The log has reached a new configuration.</summary>
@@ -31,7 +32,8 @@ internal sealed class OperatorChanges(
         _proposed = null;
         if (list.RequestId == proposed.RequestId && _request!.Change is RemoveMember remove)
         {
-            _removal = new ChosenRemoval(list, list.Members.Last(m => m.PublicId == remove.PublicId).Id);
+            var member = list.Members.Last(m => m.PublicId == remove.PublicId).Id;
+            _removal = new ChosenRemoval(list, member, MayHaveVoted: _removesVoter);
         }
         else if (list.RequestId == proposed.RequestId)
         {
@@ -94,17 +96,17 @@ internal sealed class OperatorChanges(
 
     private ChosenRemoval? EarlierRemovalIn(MemberList list) => _request!.Change is RemoveMember remove
         && list.Members.LastOrDefault(m => m.PublicId == remove.PublicId) is { Role: MemberRole.Leaving } member
-            ? new ChosenRemoval(list, member.Id)
+            ? new ChosenRemoval(list, member.Id, MayHaveVoted: true)
             : null;
 
     /// <summary>Only the peers know about a group of which this node has no copy.</summary>
-    private bool MayAnyGroupNeed(NodeId member)
+    private bool MayAnyGroupNeed(ChosenRemoval removal)
     {
         var copies = node.Members.Groups.Where(static group => group.List is not null).ToList();
-        return copies.Exists(group => MayNeed(group, member))
+        return copies.Exists(group => MayNeed(group, removal.Member))
             || node.Members.Catalogue.Stores.Any(store => store.HasLog
                 && !copies.Exists(group => group.Group == store.Number)
-                && progress.ReportOf(store.Number)?.Voters.IsVoter(member) != false);
+                && (progress.ReportOf(store.Number)?.Voters.IsVoter(removal.Member) ?? removal.MayHaveVoted));
     }
 
     /// <summary>
@@ -144,7 +146,7 @@ internal sealed class OperatorChanges(
     {
         removal.IsStored |= view is not null;
         // Group 0 drops a member after all other groups. Their reports end then.
-        var isNeeded = !HasDropped(node.Members, removal.Member) && MayAnyGroupNeed(removal.Member);
+        var isNeeded = !HasDropped(node.Members, removal.Member) && MayAnyGroupNeed(removal);
         if (removal.IsStored && !isNeeded)
         {
             End().Done(removal.List);
@@ -169,6 +171,7 @@ internal sealed class OperatorChanges(
         }
         else if (next is not null)
         {
+            _removesVoter = next.Voters.Voters.Count < view.List.Voters.Voters.Count;
             return next with { RequestId = node.Draws.Next() | 1 };
         }
         // Some reasons pass by themselves. For example, members reconnect after each change.
@@ -194,7 +197,7 @@ internal sealed class OperatorChanges(
         return request;
     }
 
-    private sealed record ChosenRemoval(MemberList List, NodeId Member)
+    private sealed record ChosenRemoval(MemberList List, NodeId Member, bool MayHaveVoted)
     {
         /// <summary>Whether this node has known a leader of the new voters in group 0.</summary>
         public bool IsStored { get; set; }
