@@ -48,9 +48,11 @@ internal sealed class CatchUpRequests(
             Reset();
             return;
         }
+        var detour = NodeId.None;
         if (_isOpen && learner.ChosenUpTo < _last)
         {
-            var isReplaced = CanReplaceSilentPeer() || CanLeaderAvoidBacklog();
+            detour = DetourOfLeader();
+            var isReplaced = detour != NodeId.None || CanReplaceSilentPeer();
             if (context.Now < _retryAt + context.Delays.OfCatchUp(_peer).BeforeReplace && !isReplaced)
             {
                 return;
@@ -68,7 +70,7 @@ internal sealed class CatchUpRequests(
             return;
         }
         _isOpen = false;
-        var peer = NextPeer(_failed);
+        var peer = detour != NodeId.None ? detour : NextPeer(_failed);
         if (peer == NodeId.None)
         {
             _noPeerSince = Instant.Min(_noPeerSince, context.Now);
@@ -186,8 +188,24 @@ internal sealed class CatchUpRequests(
     /// All clients wait for a new leader that lags. It has often asked its predecessor, whose full line has caused the
     /// election.
     /// </summary>
-    private bool CanLeaderAvoidBacklog() => proposer.IsLeading && _attempts == 0 && HasBacklog(_peer)
-        && NextPeer(_peer) is var other && other != NodeId.None && other != _failed && !HasBacklog(other);
+    /// <returns>A peer without a backlog that should get the open request instead, or none.</returns>
+    private NodeId DetourOfLeader()
+    {
+        if (!proposer.IsLeading || _attempts > 0 || !HasBacklog(_peer))
+        {
+            return NodeId.None;
+        }
+        var other = _peer;
+        for (var left = context.Members.Count; left > 0; left--)
+        {
+            other = connectivity.PeerThatKnows(learner.ChosenUpTo.Next, other);
+            if (other == NodeId.None || !HasBacklog(other))
+            {
+                return other;
+            }
+        }
+        return NodeId.None;
+    }
 
     private bool HasBacklog(NodeId peer) => context.Delays.OfVotes(peer).Progress > TimeSpan.Zero;
 
