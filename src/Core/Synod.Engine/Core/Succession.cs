@@ -39,12 +39,11 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     private WantedLeader? _wanted;
 
     /// <summary>
-    /// Whether this node may be elected. After a stall, or beside a better voter, it leaves the first attempt to the
-    /// others. It does not refuse for longer, because they may all be unable.
+    /// Whether this node may be elected. After a stall, with late heartbeats, or beside a better voter, it leaves the
+    /// first attempt to the others. It does not refuse for longer, because they may all be unable.
     /// </summary>
-    public bool IsElectable(Instant now) => stalls.Current == Stall.None
-        && !(host.Leader == NodeId.None && now - _leaderSeenAt < _timeout / 2
-            && (IsDoubted(now, _self) || _wanted?.IsSecondChoice(now) == true));
+    public bool IsElectable(Instant now) =>
+        stalls.Current == Stall.None && !(host.Leader == NodeId.None && LeavesFirstAttempt(now));
 
     /// <summary>One turn. It needs no timer, because the core has a turn at every heartbeat.</summary>
     public void Turn(Instant now)
@@ -75,6 +74,13 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
             node.Observer.TakingOver(_wanted.LastLeader);
             host.Campaign(now);
         }
+    }
+
+    private bool LeavesFirstAttempt(Instant now)
+    {
+        var lateness = _wanted?.OwnLateness() ?? TimeSpan.Zero;
+        return now - _leaderSeenAt < (_timeout / 2) + lateness
+            && (lateness > TimeSpan.Zero || IsDoubted(now, _self) || _wanted?.IsSecondChoice(now) == true);
     }
 
     private void AskIfNeeded(Instant now)

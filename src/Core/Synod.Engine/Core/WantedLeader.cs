@@ -15,8 +15,8 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <summary>A drain waits for the transfer, and a priority does not.</summary>
     private static readonly TimeSpan DrainedWait = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>From this round trip on, a leader's own verdict can lack the answers of its peers.</summary>
-    private static readonly TimeSpan LateRoundTrip = TimeSpan.FromMilliseconds(250);
+    /// <summary>From this lateness of its heartbeats on, a member can lack the answers for a verdict.</summary>
+    private static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly NodeId _self = node.Options.Self;
     private readonly WaitGauge _leaderLateness = new(node.Options.Replica.HeartbeatInterval * 2);
@@ -43,10 +43,22 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// <summary>Whether this node should leave the first attempt of an election to the others.</summary>
     public bool IsSecondChoice(Instant now) => _own.IsRecent(now) || IsOutranked();
 
+    /// <summary>
+    /// How late this node would learn that a majority has elected another voter. Zero if they need it for that, or if
+    /// the heartbeats of any of them are in time.
+    /// </summary>
+    public TimeSpan OwnLateness()
+    {
+        var voters = host.Configuration.Voters;
+        var others = voters.Where(voter => voter != _self && host.LastHeartbeatOf(voter) is not null).ToList();
+        var lateness = others.Count > voters.Count / 2 ? others.Min(host.Delays.LatenessOf) : TimeSpan.Zero;
+        return lateness >= LateAfter ? lateness : TimeSpan.Zero;
+    }
+
     public void Look(Instant now)
     {
         FollowLeader(now);
-        _leaderLateness.SampleCondition(now, host.RoundTripOf(_leader) >= LateRoundTrip);
+        _leaderLateness.SampleCondition(now, host.Delays.LatenessOf(_leader) >= LateAfter);
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
             var ranking = RankingAt(now);

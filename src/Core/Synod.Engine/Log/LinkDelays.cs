@@ -18,6 +18,9 @@ internal sealed class LinkDelays(Replica replica, IPeers peers)
     /// <summary>The delay of the data lane on which commands leave for the leader.</summary>
     public LinkDelay ToLeader => peers.DelayOf(replica.WayToLeader, PeerLane.Data);
 
+    /// <summary>How much longer the last heartbeats to a peer and back have needed than over empty queues.</summary>
+    public TimeSpan LatenessOf(NodeId peer) => replica.RoundTripOf(peer) - peers.DelayOf(peer, PeerLane.Data).RoundTrip;
+
     /// <summary>Measures the links to a peer until they are lost. The member list can admit that peer later.</summary>
     public void Add(NodeId peer)
     {
