@@ -135,6 +135,15 @@ public sealed class PartialFaultTests
     public void A_new_leader_does_not_catch_up_over_the_full_line_of_the_old_one() =>
         RunNarrow(20406, Traffic.LongWrites);
 
+    /// <summary>It would learn of the new leader a second late, and outbid it meanwhile.</summary>
+    [Fact]
+    public void A_voter_with_late_heartbeats_leaves_the_election_to_the_others() =>
+        RunNarrow(40690, Traffic.LongWrites);
+
+    [Fact]
+    public void A_leader_steps_aside_if_only_its_line_to_a_waiting_follower_is_full() =>
+        RunNarrow(20445, Traffic.LongWrites, Place.OneLink);
+
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
         new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)
@@ -143,10 +152,10 @@ public sealed class PartialFaultTests
             RemovesVictim = true,
         });
 
-    private static void RunNarrow(ulong seed, Traffic traffic)
+    private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = new PartialFaultWorld(seed, null).Combination;
-        Run(drawn with { Place = Place.AllLinks, Manner = Manner.Crawls, Traffic = traffic }, seed);
+        Run(drawn with { Place = place, Manner = Manner.Crawls, Traffic = traffic }, seed);
     }
 
     private static void Run(Combination? combination, ulong seed = 1)

@@ -35,6 +35,19 @@ internal enum LinkResult : byte
     Blocked = 4,
 }
 
+/// <summary>The least rate at which the traffic of a link has just arrived. The numbers are on the wire.</summary>
+internal enum LineSpeed : byte
+{
+    /// <summary>The line is narrower, or has had less to carry.</summary>
+    Unknown = 0,
+
+    /// <summary>5 Mbit/s, which is as much as a probe can show for an idle line.</summary>
+    Wide = 1,
+
+    /// <summary>200 Mbit/s.</summary>
+    Fast = 2,
+}
+
 /// <summary>What a member has shown for its copy of one store.</summary>
 /// <param name="Store">The number of the store.</param>
 /// <param name="Condition">The condition of the copy at the end of the probes.</param>
@@ -65,8 +78,8 @@ internal sealed record LinkProof(NodeId From, LinkResult Result)
     /// <summary>Whether a probe has needed more than <see cref="Proof.WideLineMax"/>.</summary>
     public bool IsNarrow { get; init; }
 
-    /// <summary>Whether a lane has just delivered 200 Mbit/s, and the other one is as fast or proved.</summary>
-    public bool IsFast { get; init; }
+    /// <summary>What a lane has just delivered, while the other one is as fast or proved.</summary>
+    public LineSpeed Speed { get; init; }
 }
 
 /// <summary>The answer of one member. A store or link that it does not name has no proof.</summary>

@@ -57,18 +57,18 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
         : verdict!.Waiting.Count > 0 ? Handicap.Backlog
         : Handicap.None;
 
-    /// <summary>A leader must also get forwarded writes. Either end of that line can be the cause.</summary>
+    /// <summary>A leader must also get and answer forwarded writes. Either end of that line can be the cause.</summary>
     public Handicap HandicapOfLeader(NodeId leader)
     {
         var handicap = !Serves(leader) ? HandicapOf(leader)
-            : UnheardBy(leader, Needed).Any() && voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.Backlog
+            : CutOffFrom(leader, Needed).Any() && voters.Any(voter => CanRelieve(voter, leader)) ? Handicap.Backlog
             : Handicap.None;
         return handicap == Handicap.Backlog && LacksOnlyFastLinks(leader) ? Handicap.Overload : handicap;
     }
 
     /// <summary>Whether a member lacks the handicap of the leader.</summary>
     public bool CanRelieve(NodeId member, NodeId leader) => Serves(member)
-        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, Needed), .. UnheardBy(leader, Needed)]));
+        && (!Serves(leader) || ReachesAll(member, [.. PartnersOf(leader, Needed), .. CutOffFrom(leader, Needed)]));
 
     /// <summary>
     /// Whether writes wait for a leader whose lines are narrower than those of the others. The leader need not have
@@ -77,7 +77,7 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     public bool WaitsForNarrowLeader(NodeId leader) =>
         verdict?.Waiting.Any(wait => wait.Store == store) == true && !Serves(leader) && HasWideLinesBeside(leader)
         && (CopyOf(leader) is null || HasOwnSteps(leader))
-        && !voters.Any(voter => verdict.Of(voter) is not null && IsFast(leader, voter));
+        && !voters.Any(voter => IsFast(leader, voter));
 
     /// <summary>Whether a member has caught up, and reaches all that a working leader reaches.</summary>
     public bool CanReplace(NodeId member, NodeId leader) =>
@@ -97,15 +97,27 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
 
     /// <summary>Whether a leader would lack no link if the fast ones counted.</summary>
     private bool LacksOnlyFastLinks(NodeId leader) =>
-        ReachesMajority(leader, Pace.NeededOrFast) && !UnheardBy(leader, Pace.NeededOrFast).Any();
+        ReachesMajority(leader, Pace.NeededOrFast) && !CutOffFrom(leader, Pace.NeededOrFast).Any();
 
-    private bool IsFast(NodeId from, NodeId to) => verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsFast);
+    private bool IsFast(NodeId from, NodeId to) => Delivers(from, to, LineSpeed.Fast);
+
+    private bool Delivers(NodeId from, NodeId to, LineSpeed speed) =>
+        verdict!.Of(to)?.Links.Any(link => link.From == from && link.Speed >= speed) == true;
 
     private bool IsWide(NodeId from, NodeId to) =>
         !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);
 
-    private IEnumerable<NodeId> UnheardBy(NodeId leader, Pace pace) =>
-        voters.Where(voter => verdict!.Waiting.Contains((voter, store)) && !Carries(voter, leader, pace));
+    /// <summary>The voters whose requests wait for a link between them and the leader.</summary>
+    private IEnumerable<NodeId> CutOffFrom(NodeId leader, Pace pace) =>
+        voters.Where(voter => verdict!.Waiting.Contains((voter, store))
+            && (!Carries(voter, leader, pace) || (!Carries(leader, voter, pace) && HasWiderLine(voter, leader))));
+
+    /// <summary>
+    /// Whether a line to a member has proved more than the full one from the leader delivers. Without that proof, each
+    /// burst to a distant follower would cause an election.
+    /// </summary>
+    private bool HasWiderLine(NodeId member, NodeId leader) => !Delivers(leader, member, LineSpeed.Wide)
+        && voters.Any(other => other != member && Carries(other, member, Needed) && IsWide(other, member));
 
     private bool ReachesAll(NodeId member, IEnumerable<NodeId> others) =>
         !others.Except(PartnersOf(member, Needed)).Any();

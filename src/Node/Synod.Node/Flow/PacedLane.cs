@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Engine.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Node.Flow;
@@ -121,11 +122,11 @@ internal sealed class PacedLane
     }
 
     /// <summary>See <see cref="LaneSpeed"/>.</summary>
-    public bool ReceivesFastAt(Instant now)
+    public LineSpeed SpeedAt(Instant now)
     {
         lock (_gate)
         {
-            return _speed.IsFastAt(now);
+            return _speed.At(now);
         }
     }
 

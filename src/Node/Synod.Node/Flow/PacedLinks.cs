@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine;
+using Synod.Engine.Proofs;
 using Synod.Node.Machines;
 using Synod.Paxos;
 
@@ -36,7 +37,7 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Find(peer, lane)?.DelayAt(machine.Now) ?? default;
 
-    public bool ReceivesFast(NodeId peer, PeerLane lane) => Find(peer, lane)?.ReceivesFastAt(machine.Now) == true;
+    public LineSpeed SpeedFrom(NodeId peer, PeerLane lane) => Find(peer, lane)?.SpeedAt(machine.Now) ?? default;
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
         Find(to, lane) is { } paced && frame.Length <= Limits.FrameBytesMax

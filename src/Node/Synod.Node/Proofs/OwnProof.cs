@@ -96,7 +96,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer),
             IsNarrow = LanesFrom(peer).Any(probe => probe.Duration > Proof.WideLineMax + (2 * RoundTripTo(peer))),
-            IsFast = IsFast(peer),
+            Speed = SpeedFrom(peer),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
@@ -118,10 +118,10 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         }
 
         // A fast lane says nothing about the other one.
-        bool IsFast(NodeId peer)
+        LineSpeed SpeedFrom(NodeId peer)
         {
-            var fast = Array.ConvertAll(s_lanes, lane => context.Links.Peers.ReceivesFast(peer, lane));
-            return fast.Contains(true) && LanesFrom(peer).Where((_, place) => !fast[place]).All(IsProved);
+            var speeds = Array.ConvertAll(s_lanes, lane => context.Links.Peers.SpeedFrom(peer, lane));
+            return speeds.Where((_, place) => !IsProved(LanesFrom(peer)[place])).Append(speeds.Max()).Min();
         }
 
         CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store

@@ -182,7 +182,7 @@ internal abstract record ProofPacket(ulong Number)
             writer.U8((byte)link.Result);
             writer.Flag(link.IsSlow);
             writer.Flag(link.IsNarrow);
-            writer.Flag(link.IsFast);
+            writer.U8((byte)link.Speed);
         }
         writer.Flag(proof.MayStop);
     }
@@ -205,7 +205,7 @@ internal abstract record ProofPacket(ulong Number)
             {
                 IsSlow = r.Flag(),
                 IsNarrow = r.Flag(),
-                IsFast = r.Flag(),
+                Speed = (LineSpeed)r.U8(),
             });
         }
         return new Proof(member, copies, links) { MayStop = r.Flag() };
