@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace Synod.Api.Console.Tests;
 
@@ -87,7 +88,8 @@ public sealed class WebApplicationTests(Site site) : BrowserTest(site)
         await Page.SetInputFilesAsync(
             "[type=file]", new FilePayload { Name = "form ü.svg", MimeType = "text/plain", Buffer = Bytes(Picture) });
         await Button("Send").ClickAsync();
-        await Page.WaitForURLAsync(url => url.Contains("?bucket=web&key=open", StringComparison.Ordinal));
+        // WaitForURLAsync also waits for the load event, and can miss it if the page loads at that moment.
+        await Expect(Page).ToHaveURLAsync(new Regex(@"\?bucket=web&key=open"));
     }
 
     private async Task<JsonNode> SignAsync(string origin)
