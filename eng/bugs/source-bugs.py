@@ -178,15 +178,15 @@ REGISTER_BUGS = [
     ("read of another ballot", "a read returns its node's value, although the peers have proved another ballot", [
         (REGISTERS + "Reads/ReadExchange.cs", "holder.AcceptedBallot == ballot;", "holder.AcceptedBallot == ballot || BUG;")]),
     ("register accepted too early", "an acceptance leaves before it is durable", [
-        (REGISTERS + "Messages/PacketReader.cs",
+        (REGISTERS + "Messages/AcceptorAnswers.cs",
          "MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);\n"
-         "        context.Outbox.Send(from, context.Acceptor.RecordOf(hash), _lane);",
+         "        context.Outbox.Send(from, context.Acceptor.RecordOf(hash), lane);",
          "MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);\n"
-         "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash), _lane);")]),
+         "        context.Outbox.Send(from, BUG ? 0 : context.Acceptor.RecordOf(hash), lane);")]),
     ("register promised too early", "a promise leaves before it is durable", [
-        (REGISTERS + "Messages/PacketReader.cs",
-         "context.Outbox.Send(from, context.RecordOfPromise(hash), _lane);",
-         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(hash), _lane);")]),
+        (REGISTERS + "Messages/AcceptorAnswers.cs",
+         "context.Outbox.Send(from, context.RecordOfPromise(hash), lane);",
+         "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(hash), lane);")]),
     ("forwarded change runs twice", "a register does not recognize a change that it keeps", [
         (REGISTERS + "Changes/ChangeApplication.cs", "if (kept.Id == id)", "if (kept.Id == id && !BUG)")]),
     ("forwarded change without a record", "a forwarded change that writes nothing is not kept", [
@@ -306,7 +306,7 @@ REGISTER_BUGS = [
     ("horizon: promised too early", "the answer to a pass leaves before the promise of its horizon is durable", [
         (REGISTERS + "Messages/PacketReader.cs", "after: round == 0 ? 0 :", "after: round == 0 || BUG ? 0 :")]),
     ("condition held too early", "a ConditionHolds leaves before its promise is durable", [
-        (REGISTERS + "Messages/PacketReader.cs", "Math.Max(context.Ballots.Record, recordOfFormerValue)",
+        (REGISTERS + "Messages/AcceptorAnswers.cs", "Math.Max(context.Ballots.Record, recordOfFormerValue)",
          "BUG ? 0 : Math.Max(context.Ballots.Record, recordOfFormerValue)")]),
     ("register reported too early", "the answer to a read has a value that is not durable", [
         (REGISTERS + "Messages/PacketReader.cs", "context.Acceptor.RecordOf(KeyHash.Of(key)));",

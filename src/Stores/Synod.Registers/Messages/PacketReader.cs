@@ -40,6 +40,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     /// <summary>The lane of the present packet. The votes on its requests take the same one.</summary>
     private PeerLane _lane;
 
+    private AcceptorAnswers Answers => field ??= new AcceptorAnswers(context, rounds, rescan, IsPossible);
+
     private PageMessages Pages => field ??= new PageMessages(context, rescan, IsPossible);
 
     /// <summary>Takes a packet.</summary>
@@ -75,7 +77,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
         switch (kind)
         {
             case MessageKind.Prepare or MessageKind.PrepareKnown:
-                return TryPrepare(from, ticket, BallotOf(reader.U64(), from, incarnation), kind, ref reader);
+                return Answers.TryPrepare(
+                    from, _lane, ticket, BallotOf(reader.U64(), from, incarnation), kind, ref reader);
             case MessageKind.PromiseKnown:
                 // The known value changes only with the ballot, and a promise for an earlier ballot does not count.
                 var equal = new Reply(
@@ -84,9 +87,9 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 return !reader.IsBad && IsPossible(equal.AcceptedBallot) && rounds.TryTake(ticket, equal);
             case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
             case MessageKind.AcceptPatch:
-                return TryAccept(
-                    from, ticket, BallotOf(reader.U64(), from, incarnation), BallotOf(reader.U64(), from, incarnation),
-                    kind, ref reader);
+                var ballot = BallotOf(reader.U64(), from, incarnation);
+                var next = BallotOf(reader.U64(), from, incarnation);
+                return Answers.TryAccept(from, _lane, ticket, ballot, next, kind, ref reader);
             case MessageKind.BaseMissing:
                 return TrySendWhole(from, ref reader);
             case MessageKind.ConditionHolds:
@@ -267,88 +270,6 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             default:
                 return false;
         }
-    }
-
-    private bool TryPrepare(NodeId from, ulong ticket, Ballot ballot, MessageKind kind, ref ByteReader reader)
-    {
-        var known = reader.Ballot();
-        var key = reader.Bytes().Span;
-        var digest = kind == MessageKind.PrepareKnown ? reader.Bytes().Span : default;
-        if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || key.Length > context.Options.KeyBytesMax)
-        {
-            return false;
-        }
-        context.Ballots.Cover(ballot);
-        var reply = context.Acceptor.Step(key, new Prepare(ballot), new Report(from, known, null));
-        if (!digest.IsEmpty && reply.AcceptedBallot != known && reply.AcceptedValue is { } value
-            && digest.SequenceEqual(ValueDigest.Of(value.Span)))
-        {
-            MessageWriter.PromiseKnown(context.Outbox, ticket, reply);
-        }
-        else
-        {
-            MessageWriter.Reply(context.Outbox, ticket, reply, known);
-        }
-        var hash = KeyHash.Of(key);
-        context.Outbox.Send(from, context.RecordOfPromise(hash), _lane);
-        // A repair gives way to clients, and a round of an empty register can end without an Accept.
-        if (_lane != RepairRound.OwnLane && reply is { Kind: ReplyKind.Promise, AcceptedBallot.IsNone: false })
-        {
-            context.PeerRounds.Add(hash, context.Now + context.Options.RefusalPatience + context.NearestRoundTrip());
-        }
-        return true;
-    }
-
-    private bool TryAccept(
-        NodeId from, ulong ticket, Ballot ballot, Ballot next, MessageKind kind, ref ByteReader reader)
-    {
-        var accept = new AcceptMessage(kind, ballot, next, ref reader);
-        var key = accept.Key;
-        var basis = accept.Basis;
-        if (reader.IsBad || ballot.IsNone || !IsPossible(ballot) || !IsPossible(next) || basis >= ballot
-            || key.Length > context.Options.KeyBytesMax)
-        {
-            return false;
-        }
-        if (_lane == RepairRound.OwnLane)
-        {
-            rescan.TakePeerPosition(from, key);
-        }
-        var hash = KeyHash.Of(key);
-        var recordOfFormerValue = context.Acceptor.RecordOf(hash);
-        if (!accept.TryVote(context.Acceptor, hash, out var vote))
-        {
-            return false;
-        }
-        if (vote is not { } reply)
-        {
-            if (kind == MessageKind.AcceptPatch) // After a repair of a peer, this node's catch-up fetches the value.
-            {
-                MessageWriter.BaseMissing(context.Outbox, ballot.Round, isOfForward: false, key);
-                context.Outbox.Send(from, after: 0);
-            }
-            return true;
-        }
-        if (basis is not null && reply.Kind == ReplyKind.Accepted)
-        {
-            // Without this promise, the proposer's own sync would begin only after the sync of a peer.
-            context.Ballots.Cover(ballot);
-            MessageWriter.ConditionHolds(context.Outbox, ticket, ballot);
-            context.Outbox.Send(from, Math.Max(context.Ballots.Record, recordOfFormerValue));
-        }
-        if (_lane != RepairRound.OwnLane) // A repair is no reason to forward the next change.
-        {
-            // The time exceeds a slow round, so that a busy register stays known between its rounds.
-            context.PeerChanges.Add(hash, context.Now + context.Options.ForwardPatienceMax);
-        }
-        if (reply.Kind == ReplyKind.Accepted && context.PeerRounds.Contains(context.Now, hash))
-        {
-            context.PeerRounds.Remove(hash);
-            rounds.EndYield(key, hash);
-        }
-        MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
-        context.Outbox.Send(from, context.Acceptor.RecordOf(hash), _lane);
-        return true;
     }
 
     private bool TrySendWhole(NodeId from, ref ByteReader reader)
