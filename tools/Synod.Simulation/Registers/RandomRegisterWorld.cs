@@ -97,6 +97,10 @@ internal static class RandomRegisterWorld
         {
             suspensions.Start();
         }
+        if (options is { HasWatcher: true, Registers.WaitingTombstonesMax: 1 })
+        {
+            world.WatchIsolation = new WatchIsolation(world, new Chance(options.Seed ^ 0x150));
+        }
         world.Run(options.Chaos);
         suspensions.Stop();
         world.Heal();

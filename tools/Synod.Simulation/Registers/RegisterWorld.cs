@@ -67,6 +67,9 @@ internal sealed class RegisterWorld
 
     public ScanningClient? Scanner { get; }
 
+    /// <summary>The fault that cuts off the node of a watch, or null.</summary>
+    public WatchIsolation? WatchIsolation { get; set; }
+
     public Verdicts Verdicts { get; }
 
     public RegisterSoundnessJudge Soundness { get; }
@@ -126,6 +129,7 @@ internal sealed class RegisterWorld
         Scheduler.Say("healing");
         Faults.Stop();
         LateFrames.Stop();
+        WatchIsolation?.Stop();
         Members.Stop();
         Network.HealAll();
         foreach (var (_, _, conditions) in Network.All())

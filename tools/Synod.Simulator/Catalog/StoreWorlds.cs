@@ -51,6 +51,7 @@ internal static class StoreWorlds
             new("an operation is done", world.History.Count(Ending.Done), PerSeedMin: 50),
             new("the outcome of an operation is unknown", world.History.Count(Ending.Unknown)),
             new("a deleted register is removed", Sum(world, static node => node.Counters.Removed), PerSeedMin: 1),
+            new("a watched register is removed without its node", world.WatchIsolation?.Removals ?? 0),
             new("a change is forwarded", Sum(world, static node => node.Counters.Forwarded), PerSeedMin: 1),
             new("a read writes its value back", Sum(world, static node => node.Counters.ReadsWrittenBack)),
             new("a node catches up on a register", Sum(world, static node => node.Counters.CaughtUp)),

@@ -7,7 +7,7 @@ namespace Synod.Simulation.Registers.Clients;
 
 /// <summary>
 /// Watches a missing key, writes and deletes it, and looks at it again after a pause. No other client uses the key, so
-/// the nodes have time to remove it.
+/// the nodes have time to remove it. A <see cref="WatchIsolation"/> can cut off the node of the watch meanwhile.
 /// </summary>
 internal sealed class WatchingClient(RegisterWorld world, Chance chance) : IKeyCaller
 {
@@ -50,15 +50,24 @@ internal sealed class WatchingClient(RegisterWorld world, Chance chance) : IKeyC
         switch (ending == Ending.Done ? operation.Kind : KeyOperationKind.Look)
         {
             case KeyOperationKind.Get:
+                // A node that holds a tombstone would notice the removal without the watch.
+                if (operation.Version == 0)
+                {
+                    world.WatchIsolation?.Begin(operation.Process.Machine);
+                }
                 Call(KeyOperationKind.Put, TimeSpan.Zero);
                 break;
             case KeyOperationKind.Put:
                 Call(KeyOperationKind.Delete, TimeSpan.Zero);
                 break;
+            case KeyOperationKind.Delete when world.WatchIsolation is { IsActive: true } isolation:
+                isolation.EndAfterRemoval(_key, () => Call(KeyOperationKind.Look, PauseForRemoval()));
+                break;
             case KeyOperationKind.Delete:
                 Call(KeyOperationKind.Look, PauseForRemoval());
                 break;
             default:
+                world.WatchIsolation?.End();
                 Call(KeyOperationKind.Get, PauseForRemoval());
                 break;
         }
@@ -66,6 +75,15 @@ internal sealed class WatchingClient(RegisterWorld world, Chance chance) : IKeyC
 
     private TimeSpan PauseForRemoval() =>
         chance.Between(TimeSpan.Zero, (world.Options.Registers.RemoveAfter * 3) + RetryAfter);
+
+    private RegisterMachine MachineFor(KeyOperationKind kind)
+    {
+        if (kind == KeyOperationKind.Look)
+        {
+            return _watch!.Process.Machine;
+        }
+        return chance.Pick(world.WatchIsolation is { IsActive: true } isolation ? isolation.Others : world.Machines);
+    }
 
     private void Call(KeyOperationKind kind, TimeSpan after) => world.Scheduler.After(after, () =>
     {
@@ -77,10 +95,11 @@ internal sealed class WatchingClient(RegisterWorld world, Chance chance) : IKeyC
         {
             return;
         }
-        var machine = kind == KeyOperationKind.Look ? _watch!.Process.Machine : chance.Pick(world.Machines);
+        var machine = MachineFor(kind);
         if (machine is not { Process: { IsRunning: true } process, IsUnresponsive: false }
             || (kind == KeyOperationKind.Look && process != _watch!.Process))
         {
+            world.WatchIsolation?.End();
             Start();
             return;
         }
