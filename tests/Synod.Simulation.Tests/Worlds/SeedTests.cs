@@ -33,4 +33,9 @@ public sealed class SeedTests(ITestOutputHelper output)
     [InlineData(377921612071)] // A write fails after the healing, so its node restarts.
     public void Leases_are_judged_after_the_last_faulty_write(ulong seed) =>
         Assert.Empty(LogWorlds.Log.Run(new SeedRun(seed)).Violations);
+
+    /// <summary>No file is old enough during the faults, so the next attempt would come after the healing.</summary>
+    [Fact]
+    public void No_file_rots_after_the_healing() =>
+        Assert.Empty(WorldKinds.Named("locks").Run(new SeedRun(700116589101)).Violations);
 }

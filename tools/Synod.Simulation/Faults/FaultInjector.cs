@@ -280,8 +280,12 @@ internal sealed class FaultInjector(World world, Chance chance)
     private void RotOne()
     {
         // Nor a wiped node and a rotten one of three.
-        if (world.Options.Nodes > 2 && !world.Machines.Any(m => m.WasWiped) &&
-            !world.Machines[_apart.Below(world.Options.Nodes)].Rot(_apart) && !IsStopped)
+        if (IsStopped || world.Options.Nodes <= 2 || world.Machines.Any(m => m.WasWiped))
+        {
+            return;
+        }
+        var hasRotten = world.Machines[_apart.Below(world.Options.Nodes)].Rot(_apart);
+        if (!hasRotten)
         {
             world.Scheduler.After(TimeSpan.FromMilliseconds(500), RotOne);
         }
