@@ -18,7 +18,7 @@ internal sealed class HandicapWatch
     private static readonly TimeSpan OverloadTimeMin = TimeSpan.FromMinutes(2);
 
     /// <summary>A shorter pause of an overload does not begin its wait again.</summary>
-    private static readonly TimeSpan OverloadPauseMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OverloadPauseMax = TimeSpan.FromSeconds(12);
 
     /// <summary>For each handicap, since when all verdicts have shown it or a later one.</summary>
     private readonly Instant[] _since = new Instant[(int)Handicap.Fault + 1];
@@ -26,7 +26,7 @@ internal sealed class HandicapWatch
     /// <summary>One measurement is enough, because a busy machine makes a line look narrow, and never wide.</summary>
     private bool _wereOthersWide;
 
-    /// <summary>The first and the last verdict with a handicap, among those without a long pause between them.</summary>
+    /// <summary>The first and the last verdict with a handicap since the last long pause.</summary>
     private (Instant First, Instant Last)? _run;
 
     public MemberVerdict? Verdict { get; private set; }
