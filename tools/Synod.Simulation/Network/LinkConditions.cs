@@ -5,7 +5,7 @@ namespace Synod.Simulation.Network;
 /// <summary>How frames travel from one node to another; each direction has its own.</summary>
 internal sealed class LinkConditions
 {
-    public Line Line { get; } = new();
+    public Line Line { get; set; } = new();
 
     /// <summary>The shortest a frame is under way.</summary>
     public TimeSpan DelayLeast { get; set; } = TimeSpan.FromMicroseconds(50);

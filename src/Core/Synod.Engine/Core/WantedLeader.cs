@@ -49,6 +49,10 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     /// </summary>
     public TimeSpan OwnLateness()
     {
+        if (host.Delays.Progress == TimeSpan.Zero)
+        {
+            return TimeSpan.Zero; // Without a queue, longer round trips come from a longer route.
+        }
         var voters = host.Configuration.Voters;
         var others = voters.Where(voter => voter != _self && host.LastHeartbeatOf(voter) is not null).ToList();
         var lateness = others.Count > voters.Count / 2 ? others.Min(host.Delays.LatenessOf) : TimeSpan.Zero;
@@ -101,8 +105,13 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     }
 
     /// <summary>Those of the voters that lack the handicap of this leader.</summary>
-    public IEnumerable<NodeId> Better(Instant now, IEnumerable<NodeId> voters) =>
-        voters.Where(voter => RankingAt(now).CanRelieve(voter, _self));
+    /// <remarks>A drained member can stop at any time, so it replaces no leader that serves a majority.</remarks>
+    public IEnumerable<NodeId> Better(Instant now, IEnumerable<NodeId> voters)
+    {
+        var ranking = RankingAt(now);
+        return voters.Where(voter => ranking.CanRelieve(voter, _self)
+            && !(ranking.Serves(_self) && proofs.StandingOf(voter).IsDrained));
+    }
 
     /// <summary>Whether the last verdict finds the handicap in the links, and not in this node.</summary>
     public bool LacksLinks(Instant now) => _own.IsRecent(now) && RankingAt(now).HasOwnSteps(_self);

@@ -35,10 +35,10 @@ internal enum LinkResult : byte
     Blocked = 4,
 }
 
-/// <summary>The least rate at which the traffic of a link has just arrived. The numbers are on the wire.</summary>
+/// <summary>The least rate that the traffic or the probes of a link have shown. The numbers are on the wire.</summary>
 internal enum LineSpeed : byte
 {
-    /// <summary>The line is narrower, or has had less to carry.</summary>
+    /// <summary>The line is narrower, or nothing has shown more.</summary>
     Unknown = 0,
 
     /// <summary>5 Mbit/s, which is as much as a probe can show for an idle line.</summary>
@@ -78,7 +78,7 @@ internal sealed record LinkProof(NodeId From, LinkResult Result)
     /// <summary>Whether a probe has needed more than <see cref="Proof.WideLineMax"/>.</summary>
     public bool IsNarrow { get; init; }
 
-    /// <summary>What a lane has just delivered, while the other one is as fast or proved.</summary>
+    /// <summary>The rate of one lane counts only if the other one is as fast, or proved.</summary>
     public LineSpeed Speed { get; init; }
 }
 

@@ -110,14 +110,14 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     /// <summary>The voters whose requests wait for a link between them and the leader.</summary>
     private IEnumerable<NodeId> CutOffFrom(NodeId leader, Pace pace) =>
         voters.Where(voter => verdict!.Waiting.Contains((voter, store))
-            && (!Carries(voter, leader, pace) || (!Carries(leader, voter, pace) && HasWiderLine(voter, leader))));
+            && (!Carries(voter, leader, pace) || (!Carries(leader, voter, pace) && HasWiderWay(leader, voter))));
 
     /// <summary>
-    /// Whether a line to a member has proved more than the full one from the leader delivers. Without that proof, each
+    /// Whether the way through another voter has proved more than the leader's own line delivers. Otherwise each
     /// burst to a distant follower would cause an election.
     /// </summary>
-    private bool HasWiderLine(NodeId member, NodeId leader) => !Delivers(leader, member, LineSpeed.Wide)
-        && voters.Any(other => other != member && Carries(other, member, Needed) && IsWide(other, member));
+    private bool HasWiderWay(NodeId leader, NodeId member) => !Delivers(leader, member, LineSpeed.Wide)
+        && voters.Any(other => Delivers(leader, other, LineSpeed.Wide) && Delivers(other, member, LineSpeed.Wide));
 
     private bool ReachesAll(NodeId member, IEnumerable<NodeId> others) =>
         !others.Except(PartnersOf(member, Needed)).Any();

@@ -121,8 +121,13 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         LineSpeed SpeedFrom(NodeId peer)
         {
             var speeds = Array.ConvertAll(s_lanes, lane => context.Links.Peers.SpeedFrom(peer, lane));
-            return speeds.Where((_, place) => !IsProved(LanesFrom(peer)[place])).Append(speeds.Max()).Min();
+            var speed = speeds.Where((_, place) => !IsProved(LanesFrom(peer)[place])).Append(speeds.Max()).Min();
+            return speed == LineSpeed.Unknown && HasWideProbes(peer) ? LineSpeed.Wide : speed;
         }
+
+        // Only one round trip is certain. The benefit of a second one would make any long line wide.
+        bool HasWideProbes(NodeId peer) =>
+            LanesFrom(peer).All(probe => IsProved(probe) && probe.Duration <= Proof.WideLineMax + RoundTripTo(peer));
 
         CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store
             ? new CopyProof(status.Store.Number, status.Condition, ProofStep.Turn)
