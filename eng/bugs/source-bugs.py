@@ -388,8 +388,8 @@ BUGS += MEMBER_BUGS
 
 CATCH_UP_BUGS = [
     ("waits for a frozen peer", "a node that is behind waits for a frozen peer as long as for a slow one", [
-        (PAXOS + "CatchUpRequests.cs", "var isReplaced = CanReplaceSilentPeer() ||",
-         "var isReplaced = (CanReplaceSilentPeer() && !BUG) ||")]),
+        (PAXOS + "CatchUpRequests.cs", "|| CanReplaceSilentPeer();",
+         "|| (CanReplaceSilentPeer() && !BUG);")]),
 ]
 FIRST_CATCH_UP_BUG = len(BUGS) + 1
 BUGS += CATCH_UP_BUGS
