@@ -56,8 +56,9 @@ internal sealed class ClusterChanges(NodeWorld world, OperatorTools tools, LostD
         }
         else
         {
+            // Without the answer, only the readiness of the members tells when a disk may go.
             await tools.AddAsync();
-            await tools.RemoveAsync(old);
+            await tools.RemoveAsync(old, isInterrupted: true);
         }
         await tools.ReadyAsync(tools.Members[^1]);
         if (chance.OneIn(2))

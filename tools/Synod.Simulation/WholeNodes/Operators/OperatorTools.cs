@@ -195,7 +195,9 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         list => EntryOf(learner.Settings.Name, list)?.IsVoter == true);
 
     /// <summary>Like <c>synod member remove</c>, it returns while the stores may still need the member.</summary>
-    public async Task RemoveAsync(NodeMachine machine)
+    /// <param name="machine">The member.</param>
+    /// <param name="isInterrupted">Whether the operator ends the command as soon as the list shows the removal.</param>
+    public async Task RemoveAsync(NodeMachine machine, bool isInterrupted = false)
     {
         Changing?.Invoke();
         var name = machine.Settings.Name;
@@ -203,7 +205,24 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         var removal = new RemoveMember(EntryOf(name, List)!.PublicId);
         machine.Disk.IsSuspect = true;
         Members.Remove(machine);
-        await ChangeAsync(removal, list => EntryOf(name, list)?.Role is null or MemberRole.Leaving);
+        if (!isInterrupted)
+        {
+            await ChangeAsync(removal, IsRemovedIn);
+            return;
+        }
+        await RetryAsync($"{removal} is not made", async () =>
+        {
+            if (chance.Pick(Members).Process is { IsServing: true } process)
+            {
+                var answer = AskAsync(process, removal);
+                await world.Routines.UntilAsync(Patience, () => answer.IsCompleted || IsRemoved());
+            }
+            return IsRemoved();
+        });
+
+        bool IsRemovedIn(MemberList list) => EntryOf(name, list)?.Role is null or MemberRole.Leaving;
+
+        bool IsRemoved() => List is { } list && IsRemovedIn(list);
     }
 
     public Task AwaitRemovalAsync() =>
