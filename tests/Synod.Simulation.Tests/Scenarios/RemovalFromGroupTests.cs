@@ -174,6 +174,55 @@ public sealed class RemovalFromGroupTests
             Assert.True(await RemoveAsync(cluster, learner, cluster.Members[0]));
         });
 
+    /// <summary>The group lacks the second of four votes, so it cannot follow the demotion.</summary>
+    [Fact]
+    public void A_member_without_a_copy_waits_for_a_group_that_still_counts_the_vote_of_a_learner() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, demoted) = (cluster.Members[0], cluster.Members[3]);
+            RestartWithoutGroup(asked);
+            await StopGroupAsync(cluster, cluster.Members[1]);
+            await cluster.PassAsync(8);
+            await cluster.Tools.DemoteAsync(demoted);
+            await cluster.PassAsync(3);
+
+            Assert.Equal("TimedOut", await cluster.Tools.AnswerAsync(asked.Process!, RemovalOf(demoted, asked)));
+        },
+        members: 4);
+
+    [Fact]
+    public void A_member_without_a_copy_answers_the_repeated_removal_of_a_learner() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, learner) = (cluster.Members[0], await cluster.Tools.AddLearnerAsync());
+            await cluster.PassAsync(5);
+            RestartWithoutGroup(asked);
+            await StopGroupAsync(cluster, cluster.Members[1]);
+            await cluster.PassAsync(8);
+            var removal = RemovalOf(learner, asked);
+
+            Assert.Equal("done", await cluster.Tools.AnswerAsync(asked.Process!, removal));
+            Assert.Equal("done", await cluster.Tools.AnswerAsync(asked.Process!, removal));
+        });
+
+    /// <summary>The list of the stopped copy lacks the removed member, although the group needs its vote.</summary>
+    [Fact]
+    public void A_member_whose_copy_has_stopped_waits_for_a_voter_that_has_joined_since() => LedCluster.Run(
+        async cluster =>
+        {
+            var asked = cluster.Members[0];
+            await StopGroupAsync(cluster, asked);
+            var removed = await cluster.Tools.AddLearnerAsync();
+            await cluster.Tools.PromoteAsync(removed);
+            await cluster.PassAsync(8);
+            SlowGroup(cluster);
+
+            Assert.True(await RemoveAsync(cluster, removed, asked));
+            ReplaceDisk(cluster, asked);
+
+            await AssertGroupServesAsync(cluster);
+        });
+
     [Fact]
     public void A_member_answers_its_own_removal() => LedCluster.Run(
         async cluster => Assert.True(await RemoveAsync(cluster, cluster.Members[3], cluster.Members[3])),

@@ -120,6 +120,11 @@ public sealed class StoreCatalogue
     internal bool IsRunningOn(NodeId member) =>
         AllOf(member, static condition => condition is StoreCondition.Ready or StoreCondition.Incomplete);
 
+    /// <summary>The logs of which a connected member has a copy that no fault has stopped.</summary>
+    internal IEnumerable<StoreName> LogsRunningOn(NodeId member) => Stores.Where(store => store.HasLog
+        && _reports.FirstOrDefault(report => report.Member == member)?.Find(store)
+            is { Condition: not (StoreCondition.Absent or StoreCondition.Stopped) });
+
     private List<StoreReport> ReportsOf(Configuration voters) =>
         [.. _reports.Where(report => voters.IsVoter(report.Member) && report.Stores is not null)];
 

@@ -4,42 +4,83 @@ using Synod.Paxos;
 namespace Synod.Engine.Membership;
 
 /// <summary>
-/// How far the other groups have followed group 0. Members tell each other, because the leader's own groups may have
-/// stopped. A fault there must not block changes of members.
+/// How far the other groups have followed group 0. Members tell each other, because a node's own copy of a group can
+/// be missing, stop or hang. A fault there must neither block a change of members nor end it early.
 /// </summary>
 internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPeers peers)
 {
-    private readonly SortedList<ulong, MemberList> _groups = [];
+    /// <summary>For each group, the newest list under which a peer has known a leader.</summary>
+    private readonly SortedList<ulong, MemberList> _led = [];
+
+    /// <summary>For each group, the newest list of a peer that has known none.</summary>
+    private readonly SortedList<ulong, MemberList> _leaderless = [];
+    private readonly HashSet<(NodeId Peer, ulong Group)> _reported = [];
+
+    /// <summary>The peers of the last release. They cannot read the report of a group without a leader.</summary>
+    private readonly HashSet<NodeId> _older = [];
     private ulong _sentUnder;
     private Instant _sendAt;
 
     /// <summary>The list of each other group, from this node or else from a peer; null if there is none.</summary>
     public IReadOnlyList<MemberList?> GroupLists =>
-    [
-        .. Numbers.Select(number =>
-            board.Groups.FirstOrDefault(group => group.Group == number)?.View?.List
-                ?? _groups.GetValueOrDefault(number)),
-    ];
+        [.. Numbers.Select(number => OwnCopyOf(number)?.View?.List ?? _led.GetValueOrDefault(number))];
 
     /// <summary>The groups of the cluster, also those that this node does not run.</summary>
-    private IEnumerable<uint> Numbers => board.Groups.Select(static group => group.Group)
+    public IEnumerable<uint> Numbers => board.Groups.Select(static group => group.Group)
         .Union(board.Catalogue.Stores.Where(static store => store.HasLog).Select(static store => store.Number));
 
-    /// <summary>The newest list under which a peer has known a leader of a group, or null.</summary>
-    public MemberList? ReportOf(uint group) => _groups.GetValueOrDefault(group);
+    public MemberBoard? OwnCopyOf(uint group) => board.Groups.FirstOrDefault(copy => copy.Group == group);
+
+    /// <summary>The newest list of a group that this node or a peer has; null if none has one.</summary>
+    public (MemberList List, bool HasLeader)? NewestOf(uint group)
+    {
+        var own = OwnCopyOf(group);
+        var led = Newer(own?.View?.List, _led.GetValueOrDefault(group));
+        var newest = Newer(led, Newer(own?.List, _leaderless.GetValueOrDefault(group)));
+        return newest is null ? null : (newest, HasLeader: newest.Number == led?.Number);
+    }
+
+    /// <summary>Whether a peer has reported each group that it runs, since the last change of members.</summary>
+    public bool HasHeard(NodeId peer) =>
+        board.Catalogue.LogsRunningOn(peer).All(group => _reported.Contains((peer, group.Number)));
 
     /// <summary>The peer may be a new process, which knows no report.</summary>
-    public void LinkUp() => _sendAt = default;
+    public void LinkUp(NodeId peer, uint level)
+    {
+        _sendAt = default;
+        if (level == LinkLevel.Predecessor)
+        {
+            _older.Add(peer);
+        }
+        else
+        {
+            _older.Remove(peer);
+        }
+    }
 
     /// <summary>Older reports of groups could lack a member that has joined since.</summary>
-    public void Reconfigured() => _groups.Clear();
-
-    public void Take(MemberListPacket report)
+    public void Reconfigured()
     {
-        if (Numbers.Any(number => number == report.Number)
-            && report.List!.Number > (_groups.GetValueOrDefault(report.Number)?.Number ?? 0))
+        _led.Clear();
+        _leaderless.Clear();
+        _reported.Clear();
+    }
+
+    public void Take(NodeId from, MemberListPacket report)
+    {
+        if (!Numbers.Any(number => number == report.Number))
         {
-            _groups[report.Number] = report.List;
+            return;
+        }
+        var lists = report.Message == MemberListMessage.Group ? _led : _leaderless;
+        if (Newer(lists.GetValueOrDefault(report.Number), report.List) is { } list)
+        {
+            lists[report.Number] = list;
+        }
+        var isFirst = _reported.Add((from, report.Number));
+        if (isFirst && OwnCopyOf((uint)report.Number) is { } own)
+        {
+            Report(own, [from]); // The peer may have entered the configuration after this node's report, and dropped it.
         }
     }
 
@@ -51,21 +92,28 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
             return;
         }
         (_sentUnder, _sendAt) = (list.Number, now + options.Replica.ElectionTimeout);
+        if (!list.Members.Any(static m => m.Role == MemberRole.Leaving))
+        {
+            return;
+        }
         foreach (var group in board.Groups)
         {
-            if (group.View is { } view && list.Members.Any(static m => m.Role == MemberRole.Leaving))
-            {
-                SendToAll(list, new MemberListPacket(MemberListMessage.Group, view.List, group.Group));
-            }
+            Report(group, list.Members.Select(static m => m.Id).Where(member => member != options.Self));
         }
     }
 
-    private void SendToAll(MemberList list, MemberListPacket report)
+    private static MemberList? Newer(MemberList? first, MemberList? second) =>
+        first is null || second?.Number > first.Number ? second : first;
+
+    private void Report(MemberBoard group, IEnumerable<NodeId> members)
     {
+        var report = group.View is { } view
+            ? new MemberListPacket(MemberListMessage.Group, view.List, group.Group)
+            : new MemberListPacket(MemberListMessage.LeaderlessGroup, group.List, group.Group);
         var bytes = report.ToBytes();
-        foreach (var member in list.Members.Where(m => m.Id != options.Self))
+        foreach (var member in report.Message == MemberListMessage.Group ? members : members.Except(_older))
         {
-            peers.TrySend(member.Id, PeerLane.Control, bytes);
+            peers.TrySend(member, PeerLane.Control, bytes);
         }
     }
 }

@@ -20,8 +20,11 @@ internal enum MemberListMessage : byte
 
     // The number 5 is not used again. Only the release 0.1.0 needed it.
 
-    /// <summary>The list that the group with this number has reached at the sender.</summary>
+    /// <summary>The list that the group with this number has reached at the sender, which knows a leader there.</summary>
     Group = 6,
+
+    /// <summary>The same without a leader. The list is missing if the sender's copy has none yet.</summary>
+    LeaderlessGroup = 7,
 }
 
 /// <summary>A message about the member list.</summary>
@@ -38,9 +41,14 @@ internal readonly record struct MemberListPacket(
         }
         packet = new MemberListPacket(
             (MemberListMessage)r.U8(), MemberListCodec.Read(r.Bytes()), r.U64(), r.Identity(), r.Text());
-        return !r.IsBad && r.IsAtEnd && Enum.IsDefined(packet.Message)
-            && (packet.List is not null)
-                == packet.Message is MemberListMessage.Chosen or MemberListMessage.Proposal or MemberListMessage.Group;
+        return !r.IsBad && r.IsAtEnd && packet.Message switch
+        {
+            MemberListMessage.Chosen or MemberListMessage.Proposal or MemberListMessage.Group =>
+                packet.List is not null,
+            MemberListMessage.Known or MemberListMessage.Application => packet.List is null,
+            MemberListMessage.LeaderlessGroup => true,
+            _ => false,
+        };
     }
 
     public ReadOnlySpan<byte> ToBytes()

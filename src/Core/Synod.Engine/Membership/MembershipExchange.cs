@@ -50,7 +50,8 @@ internal sealed class MembershipExchange
         }
         _gate = new ChangeGate(_board);
         _overdue = new OverdueStep(node.Options.Replica.ElectionTimeout);
-        _changes = new OperatorChanges(node, _gate, _progress, (now, list) => Propose(now, list, host.WayToLeader));
+        var votes = new GroupVotes(_board, _progress, peer => peer != node.Options.Self && !IsSilent(peer));
+        _changes = new OperatorChanges(node, _gate, votes, (now, list) => Propose(now, list, host.WayToLeader));
         Reconfigured();
     }
 
@@ -72,7 +73,7 @@ internal sealed class MembershipExchange
         if (e.Lane == PeerLane.Control)
         {
             _releases.LinkUp(e.From, e.FeatureLevel);
-            _progress.LinkUp();
+            _progress.LinkUp(e.From, e.FeatureLevel);
             _stores?.LinkUp(e.From);
             _presence?.LinkUp(e.From);
         }
@@ -127,8 +128,8 @@ internal sealed class MembershipExchange
             case MemberListMessage.Proposal when Admits(e) && e.From != _host.Leader:
                 Propose(now, packet.List!, _host.Leader);
                 break;
-            case MemberListMessage.Group when Admits(e):
-                _progress.Take(packet);
+            case MemberListMessage.Group or MemberListMessage.LeaderlessGroup when Admits(e):
+                _progress.Take(e.From, packet);
                 break;
             case MemberListMessage.Known or MemberListMessage.Application:
                 _peers.Take(e.From, packet);

@@ -14,12 +14,11 @@ namespace Synod.Engine.Membership;
 /// A repeated removal waits in the same way, because scripts take the refusal of an unknown member for a success.
 /// </remarks>
 internal sealed class OperatorChanges(
-    NodeContext node, ChangeGate gate, ChangeProgress progress, Action<Instant, MemberList> propose)
+    NodeContext node, ChangeGate gate, GroupVotes votes, Action<Instant, MemberList> propose)
 {
     private MemberChangeRequest? _request;
     private Instant _since;
     private MemberList? _proposed;
-    private bool _removesVoter;
     private ChosenRemoval? _removal;
 
     /// <summary>The log has reached a new configuration.</summary>
@@ -33,7 +32,7 @@ internal sealed class OperatorChanges(
         if (list.RequestId == proposed.RequestId && _request!.Change is RemoveMember remove)
         {
             var member = list.Members.Last(m => m.PublicId == remove.PublicId).Id;
-            _removal = new ChosenRemoval(list, member, MayHaveVoted: _removesVoter);
+            _removal = new ChosenRemoval(list, member);
         }
         else if (list.RequestId == proposed.RequestId)
         {
@@ -96,57 +95,14 @@ internal sealed class OperatorChanges(
 
     private ChosenRemoval? EarlierRemovalIn(MemberList list) => _request!.Change is RemoveMember remove
         && list.Members.LastOrDefault(m => m.PublicId == remove.PublicId) is { Role: MemberRole.Leaving } member
-            ? new ChosenRemoval(list, member.Id, MayHaveVoted: true)
+            ? new ChosenRemoval(list, member.Id)
             : null;
-
-    /// <summary>Only the peers know about a group of which this node has no copy.</summary>
-    private bool MayAnyGroupNeed(ChosenRemoval removal)
-    {
-        var copies = node.Members.Groups.Where(static group => group.List is not null).ToList();
-        return copies.Exists(group => MayNeed(group, removal.Member))
-            || node.Members.Catalogue.Stores.Any(store => store.HasLog
-                && !copies.Exists(group => group.Group == store.Number)
-                && (progress.ReportOf(store.Number)?.Voters.IsVoter(removal.Member) ?? removal.MayHaveVoted));
-    }
-
-    /// <summary>
-    /// A group that runs without the member loses nothing when it is switched off. But until the group has dropped a
-    /// surplus vote, it can need a larger majority than group 0.
-    /// </summary>
-    private bool MayNeed(MemberBoard group, NodeId member)
-    {
-        if (HasDropped(group, member) || PeersReportNoVote(group, member))
-        {
-            return false;
-        }
-        if (group.RecentView is not { } view)
-        {
-            // Its next election may need the member.
-            return group.List!.Find(member)?.Role is MemberRole.Voter or MemberRole.Leaving;
-        }
-        var voters = view.List.Voters.Voters.Count;
-        var hasSurplus = voters > node.Members.List!.Voters.Voters.Count;
-        return view.List.Find(member) is { Role: not MemberRole.Leaving } entry
-            && (view.KeepingUp.Contains(member) || group.BeforeChange?.Contains(member) == true
-                || (entry.IsVoter && (hasSurplus || !view.HasQuorumWithout(entry, voters))));
-    }
-
-    /// <summary>This node's copy of the group may have stopped, or hang.</summary>
-    private bool PeersReportNoVote(MemberBoard group, NodeId member) =>
-        progress.ReportOf(group.Group) is { } report && report.Number >= group.List!.Number
-        && !report.Voters.IsVoter(member);
-
-    /// <summary>A group drops a removed voter only when it has more voters than group 0.</summary>
-    private bool WouldKeep(MemberBoard group, MemberList list, MemberList next) =>
-        group.RecentView?.List.Voters.Voters.Count <= next.Voters.Voters.Count
-        && list.Voters.Voters.Any(voter => !next.Voters.IsVoter(voter)
-            && group.RecentView?.List.Voters.IsVoter(voter) == true && MayNeed(group, voter));
 
     private void AwaitNewVoters(Instant now, ChosenRemoval removal, MembershipView? view)
     {
         removal.IsStored |= view is not null;
         // Group 0 drops a member after all other groups. Their reports end then.
-        var isNeeded = !HasDropped(node.Members, removal.Member) && MayAnyGroupNeed(removal);
+        var isNeeded = !HasDropped(node.Members, removal.Member) && votes.MayNeed(removal.Member);
         if (removal.IsStored && !isNeeded)
         {
             End().Done(removal.List);
@@ -165,13 +121,12 @@ internal sealed class OperatorChanges(
             gate.AskFor(now, view.List, next);
             refusal = unproved;
         }
-        else if (next is not null && node.Members.Groups.Any(group => WouldKeep(group, view.List, next)))
+        else if (next is not null && votes.WouldKeep(view.List, next))
         {
             refusal = MemberRefusal.ChangeInProgress;
         }
         else if (next is not null)
         {
-            _removesVoter = next.Voters.Voters.Count < view.List.Voters.Voters.Count;
             return next with { RequestId = node.Draws.Next() | 1 };
         }
         // Some reasons pass by themselves. For example, members reconnect after each change.
@@ -197,7 +152,7 @@ internal sealed class OperatorChanges(
         return request;
     }
 
-    private sealed record ChosenRemoval(MemberList List, NodeId Member, bool MayHaveVoted)
+    private sealed record ChosenRemoval(MemberList List, NodeId Member)
     {
         /// <summary>Whether this node has known a leader of the new voters in group 0.</summary>
         public bool IsStored { get; set; }

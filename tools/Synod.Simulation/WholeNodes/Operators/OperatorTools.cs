@@ -1,3 +1,4 @@
+using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
@@ -205,25 +206,26 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         var removal = new RemoveMember(EntryOf(name, List)!.PublicId);
         machine.Disk.IsSuspect = true;
         Members.Remove(machine);
-        if (!isInterrupted)
-        {
-            await ChangeAsync(removal, IsRemovedIn);
-            return;
-        }
-        await RetryAsync($"{removal} is not made", async () =>
-        {
-            if (chance.Pick(Members).Process is { IsServing: true } process)
-            {
-                var answer = AskAsync(process, removal);
-                await world.Routines.UntilAsync(Patience, () => answer.IsCompleted || IsRemoved());
-            }
-            return IsRemoved();
-        });
-
-        bool IsRemovedIn(MemberList list) => EntryOf(name, list)?.Role is null or MemberRole.Leaving;
-
-        bool IsRemoved() => List is { } list && IsRemovedIn(list);
+        await ChangeAsync(removal, list => EntryOf(name, list)?.Role is null or MemberRole.Leaving, isInterrupted);
     }
+
+    /// <summary>Proposes the step that the autopilot takes for a surplus voter. No command does that.</summary>
+    public Task DemoteAsync(NodeMachine voter) => RetryAsync($"{voter} keeps its vote", async () =>
+    {
+        var process = chance.Pick(Members).Process!;
+        var entry = EntryOf(voter.Settings.Name, List)!;
+        if (entry.IsVoter)
+        {
+            var next = List!.With(entry with { Role = MemberRole.Learner });
+            await process.CallAsync(life =>
+            {
+                var proposal = new MemberListPacket(MemberListMessage.Proposal, next);
+                life.Context.Links.Peers.TrySend(process.Keys.Node.Status.Leader, PeerLane.Control, proposal.ToBytes());
+                return Task.FromResult<object?>(null);
+            });
+        }
+        return !entry.IsVoter;
+    });
 
     public Task AwaitRemovalAsync() =>
         UntilAsync(static () => "the removed member stays in the list", () => List?.Members.Count == Members.Count);
@@ -274,17 +276,28 @@ internal sealed class OperatorTools(NodeWorld world, Chance chance)
         list?.Members.FirstOrDefault(member => member.Name == name);
 
     /// <returns>The list that shows the change.</returns>
-    private async Task<MemberList> ChangeAsync(MemberChange change, Func<MemberList, bool> isDone)
+    private async Task<MemberList> ChangeAsync(
+        MemberChange change, Func<MemberList, bool> isDone, bool isInterrupted = false)
     {
         await RetryAsync($"{change} is not made", async () =>
         {
             if (chance.Pick(Members).Process is { IsServing: true } process)
             {
-                await AskAsync(process, change);
+                var answer = AskAsync(process, change);
+                if (isInterrupted)
+                {
+                    await world.Routines.UntilAsync(Patience, () => answer.IsCompleted || IsDone());
+                }
+                else
+                {
+                    await answer;
+                }
             }
-            return List is { } list && isDone(list);
+            return IsDone();
         });
         return List!;
+
+        bool IsDone() => List is { } list && isDone(list);
     }
 
     private sealed class Request(MemberChange change) : MemberChangeRequest(change)
