@@ -104,11 +104,13 @@ internal sealed class RegisterActor
         switch (request)
         {
             case ChangeRequest change:
+                // So its ballot is above the next horizon, also if a busier node has drawn that.
+                var sequence = _context.Ballots.Next(Ballot.None with { Round = _context.Acceptor.HighestRound }).Round;
                 _rounds.Add(change.Key, KeyHash.Of(change.Key.Span), new PendingChange
                 {
                     Request = change,
                     Change = change.Change,
-                    Id = new ChangeId(_context.Self, _context.Incarnation, _context.Ballots.Next().Round),
+                    Id = new ChangeId(_context.Self, _context.Incarnation, sequence),
                     IsStep = change.IsOfTransaction,
                     RisesBefore = _context.Horizons.Rises,
                     Deadline = change.Deadline ?? _context.Now + _context.Options.RequestTimeout,

@@ -55,7 +55,7 @@ internal sealed class MissingVoters(RegisterContext context)
         {
             // The round was drawn one period ago. The present one would refuse every ballot that is in use.
             context.Horizons.Want(_nextHorizon);
-            _nextHorizon = context.Ballots.Next(Ballot.None with { Round = context.Acceptor.HighestRound }).Round;
+            _nextHorizon = context.Acceptor.HighestRound + 1;
             _due = context.Now + RaiseEvery;
         }
     }

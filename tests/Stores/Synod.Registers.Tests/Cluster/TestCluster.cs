@@ -60,6 +60,9 @@ internal sealed class TestCluster
 
     public Instant Now { get; private set; } = new(1_000_000_000);
 
+    /// <summary>Nodes that get other options at their next start.</summary>
+    public Dictionary<int, RegisterOptions> OwnOptions { get; } = [];
+
     /// <summary>Nodes that have asked for data format 7.</summary>
     public SortedSet<int> PatchFormats { get; } = [];
 
@@ -78,7 +81,8 @@ internal sealed class TestCluster
     {
         var self = new NodeId((uint)number);
         var disk = _media[number - 1].Open();
-        var node = new RegisterNode(_options, _function ?? new TextFunction(), new RegisterEnvironment(
+        var options = OwnOptions.GetValueOrDefault(number, _options);
+        var node = new RegisterNode(options, _function ?? new TextFunction(), new RegisterEnvironment(
             self, Journal, Network.Connect(self), ++_lives, static () => { }, static () => { })
         {
             AllowsTransactions = () => AllowsTransactions,
