@@ -92,7 +92,7 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
 
     /// <summary>Lines that are narrow without a load carry no backlog better, and may not end an election.</summary>
     public bool HasWideLinesBeside(NodeId member) => voters.Any(other => other != member && HasOwnSteps(other)
-        && PartnersOf(other, Needed).Count(each => IsWide(other, each) && IsWide(each, other))
+        && PartnersOf(other, Needed).Count(each => MayBeWide(other, each) && MayBeWide(each, other))
             > voters.Count / 2);
 
     /// <summary>Whether a leader would lack no link if the fast ones counted.</summary>
@@ -104,7 +104,8 @@ internal sealed class Ranking(MemberVerdict? verdict, IReadOnlyList<NodeId> vote
     private bool Delivers(NodeId from, NodeId to, LineSpeed speed) =>
         verdict!.Of(to)?.Links.Any(link => link.From == from && link.Speed >= speed) == true;
 
-    private bool IsWide(NodeId from, NodeId to) =>
+    /// <summary>Idle long lines prove no <see cref="LineSpeed.Wide"/>, because TCP needs a second round trip.</summary>
+    private bool MayBeWide(NodeId from, NodeId to) =>
         !verdict!.Of(to)!.Links.Any(link => link.From == from && link.IsNarrow);
 
     /// <summary>The voters whose requests wait for a link between them and the leader.</summary>
