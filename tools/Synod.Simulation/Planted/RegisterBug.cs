@@ -18,18 +18,14 @@ internal sealed record RegisterBug(
 {
     private static readonly TimeSpan BackupAge = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A used ballot does harm only if the other acceptors have forgotten theirs too.</summary>
-    private static readonly TimeSpan CrashEvery = TimeSpan.FromMilliseconds(60);
-
     public static IReadOnlyList<RegisterBug> All { get; } =
     [
         new("skipped sync", "syncs do nothing and report success", 20,
             static o => o with { SyncsAreLies = true }, static _ => { }),
         new("restored backup", "an operator puts back an older copy of the data directory", 40,
             static o => o, RestoreBackups),
-        new("ballot after restart", "P1: a node uses its ballots again after a restart", 100,
-            static o => o with { Nodes = 3, Spares = 0, Faults = o.Faults with { Crashes = true, Every = CrashEvery } },
-            BallotReuse.AfterRestart),
+        new("ballot after restart", "P1: a node uses its ballots again after a restart", 20,
+            static o => o, BallotReuse.AfterRestart),
         new("ballot after timeout", "P2: a proposer keeps its ballot after an Accept has timed out", 60,
             static o => o, BallotReuse.AfterTimeout),
         new("forgotten promises", "an acceptor that restarts does not refuse the rounds up to its mark", 100,

@@ -27,6 +27,9 @@ internal sealed class RegisterDurabilityJudge
     /// <summary>The round of each PrepareAll. Its answer does not repeat it.</summary>
     private readonly Dictionary<(int Asker, ulong Ticket), ulong> _passes = [];
     private readonly Dictionary<(int Proposer, ulong Ticket), MovePage> _pages = [];
+
+    /// <summary>The highest round that each node has begun: at all, and before its last start.</summary>
+    private readonly Dictionary<(int Machine, uint Incarnation), (ulong Highest, ulong Earlier)> _proposed = [];
     private readonly uint[] _incarnations;
     private int _from;
     private int _to;
@@ -48,6 +51,10 @@ internal sealed class RegisterDurabilityJudge
     public void Started(RegisterMachine machine)
     {
         _disks[machine.Index].Started();
+        foreach (var (disk, rounds) in _proposed.Where(each => each.Key.Machine == machine.Index).ToList())
+        {
+            _proposed[disk] = rounds with { Earlier = rounds.Highest };
+        }
         if (machine.Medium.HasUnsynced(SegmentName.MarkFile))
         {
             _verdicts.Add("durability", $"{machine} runs with a journal mark that a power failure can damage");
@@ -156,10 +163,11 @@ internal sealed class RegisterDurabilityJudge
                     reader.Bytes();
                 }
                 return;
-            case MessageKind.Prepare or MessageKind.PrepareKnown or MessageKind.ConditionHolds:
-            case MessageKind.Accept or MessageKind.ConditionalAccept or MessageKind.AcceptKnown:
-            case MessageKind.AcceptPatch or MessageKind.ForwardPatch:
-            case MessageKind.Forward or MessageKind.ForwardStep:
+            case MessageKind.Prepare or MessageKind.PrepareKnown or MessageKind.ConditionalAccept:
+                RequireNewRound(header.Incarnation, reader.U64());
+                break;
+            case MessageKind.Forward or MessageKind.ForwardStep or MessageKind.ForwardPatch:
+            case MessageKind.Accept or MessageKind.AcceptKnown or MessageKind.AcceptPatch or MessageKind.ConditionHolds:
                 RequireMark(reader.U64());
                 break;
         }
@@ -207,6 +215,19 @@ internal sealed class RegisterDurabilityJudge
 
     /// <summary>The mark covers the rounds that a node has used or promised.</summary>
     private void RequireMark(ulong round) => RequireUpTo("round", round, Disk.Carry.Mark);
+
+    /// <summary>A round that is used again does harm only if it meets the same register, which is rare.</summary>
+    /// <remarks>A plain Accept begins no round. It can repeat a stored value for a peer that lacked a base.</remarks>
+    private void RequireNewRound(uint incarnation, ulong round)
+    {
+        RequireMark(round);
+        var (highest, earlier) = _proposed.GetValueOrDefault((_from, incarnation));
+        if (round <= earlier)
+        {
+            _verdicts.Add("durability", $"n{_from + 1} begins round {round}, after {earlier} before its restart");
+        }
+        _proposed[(_from, incarnation)] = (Math.Max(highest, round), earlier);
+    }
 
     private void RequireUpTo(string what, ulong told, ulong durable)
     {
