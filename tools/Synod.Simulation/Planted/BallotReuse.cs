@@ -17,11 +17,12 @@ internal static class BallotReuse
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>P1: recovery forgets the ballot mark, so the rounds begin at 1 again.</summary>
+    /// <summary>P1: recovery forgets the ballot mark, so the rounds begin above the stored values again.</summary>
     public static void AfterRestart(RegisterWorld world) => world.Recovered = static process =>
     {
         var recovery = PartOf<StateRecovery>(PartOf<RegisterStorage>(process.Node));
         FieldOf<RegisterCarry>(recovery).SetValue(recovery, recovery.Carry with { Mark = 0 });
+        ForgottenPromises.IgnoreMark(process); // The acceptor has read it already.
     };
 
     /// <summary>P2: when an Accept times out, the proposer keeps the ballot for its next value.</summary>

@@ -3,6 +3,7 @@ using Synod.Paxos.Registers;
 using Synod.Registers.Core;
 using Synod.Registers.Storage;
 using Synod.Simulation.Registers;
+using Synod.Simulation.Registers.Nodes;
 using static Synod.Simulation.Planted.PrivateFields;
 
 namespace Synod.Simulation.Planted;
@@ -14,7 +15,7 @@ internal static class ForgottenPromises
 
     public static void Plant(RegisterWorld world)
     {
-        IgnoreMarks(world);
+        world.Recovered = IgnoreMark;
         RestartBetweenRivals(world);
     }
 
@@ -42,12 +43,12 @@ internal static class ForgottenPromises
     }
 
     /// <summary>The acceptor keeps only the promises that have a record. It ignores its ballot mark.</summary>
-    private static void IgnoreMarks(RegisterWorld world) => world.Recovered = static process =>
+    public static void IgnoreMark(RegisterProcess process)
     {
         var acceptor = PartOf<RegisterAcceptor>(process.Node);
         var floor = new RegisterFloor(PartOf<RegisterStorage>(process.Node).Floor);
         FieldOf<RegisterFloor>(acceptor).SetValue(acceptor, floor);
         FieldOf<Ballot>(acceptor).SetValue(acceptor, Ballot.None);
         acceptor.PromiseAll(acceptor.RefusedUpTo);
-    };
+    }
 }
