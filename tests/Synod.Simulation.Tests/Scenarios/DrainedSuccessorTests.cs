@@ -6,16 +6,16 @@ namespace Synod.Simulation.Tests;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>An operator may stop a drained member at any time, so it leads only if no other voter serves.</summary>
+/// <summary>An operator may stop a drained member at any time, so it leads only if no other voter can.</summary>
 [Trait("Category", "Slow")]
 public sealed class DrainedSuccessorTests
 {
     [Fact]
-    public void A_narrow_line_to_one_follower_makes_no_drained_member_the_leader() => Run(async cluster =>
+    public void A_narrow_line_to_one_follower_makes_an_undrained_member_the_leader() => Run(async cluster =>
     {
         var leader = cluster.Leader;
         var follower = cluster.OtherThan(leader);
-        var drained = cluster.Members.Single(member => member != leader && member != follower);
+        var drained = cluster.Members.First(member => member != leader && member != follower);
         Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
         cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = 250_000;
 
@@ -29,5 +29,30 @@ public sealed class DrainedSuccessorTests
         }
 
         Assert.Equal(0, secondsLed);
+        Assert.NotEqual(leader, cluster.Leader);
+    }, members: 5);
+
+    /// <summary>If the follower takes over, the long writes must pass the narrow line on their way to it.</summary>
+    [Fact]
+    public void A_drained_member_leads_if_only_it_reaches_both_ends_of_a_narrow_line() => Run(async cluster =>
+    {
+        foreach (var (from, to, link) in cluster.World.Network.All())
+        {
+            link.DelayLeast = link.DelayMost = TimeSpan.FromMilliseconds(1);
+            cluster.World.Network.Reset(from, to);
+        }
+        await cluster.PassAsync(10);
+        var leader = cluster.Leader;
+        var follower = cluster.OtherThan(leader);
+        var drained = cluster.Members.Single(member => member != leader && member != follower);
+        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
+        cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = 16_000;
+
+        var answered = await Task.WhenAll(
+            cluster.LoadAsync(() => leader, StoreName.Keys, 8_000, seconds: 300),
+            cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 300));
+
+        Assert.True(answered[0] > 0.8, $"the first leader has answered {answered[0]:P0} of its writes");
+        Assert.True(answered[1] > 0.8, $"the follower has answered {answered[1]:P0} of its writes");
     });
 }

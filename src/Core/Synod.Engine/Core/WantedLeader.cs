@@ -105,12 +105,10 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     }
 
     /// <summary>Those of the voters that lack the handicap of this leader.</summary>
-    /// <remarks>A drained member can stop at any time, so it replaces no leader that serves a majority.</remarks>
     public IEnumerable<NodeId> Better(Instant now, IEnumerable<NodeId> voters)
     {
         var ranking = RankingAt(now);
-        return voters.Where(voter => ranking.CanRelieve(voter, _self)
-            && !(ranking.Serves(_self) && proofs.StandingOf(voter).IsDrained));
+        return voters.Where(voter => ranking.CanRelieve(voter, _self));
     }
 
     /// <summary>Whether the last verdict finds the handicap in the links, and not in this node.</summary>
