@@ -164,7 +164,9 @@ REGISTER_RULES = "src/Core/Synod.Paxos/Registers/"
 # Bugs that the worlds of registers must find.
 REGISTER_BUGS = [
     ("ballot again after a restart", "a restarted node begins with low ballots again (P1)", [
-        (REGISTER_RULES + "BallotCounter.cs", "private ulong _last = mark;", "private ulong _last = BUG ? 0 : mark;")]),
+        (REGISTER_RULES + "BallotCounter.cs", "private ulong _last = mark;", "private ulong _last = BUG ? 0 : mark;"),
+        (REGISTERS + "Core/RegisterActor.cs", "Round = _context.Acceptor.HighestRound }",
+         "Round = BUG ? 0 : _context.Acceptor.HighestRound }")]),
     ("ballot again after a timeout", "after an Accept timed out, its next ballot still counts as prepared (P2)", [
         (REGISTERS + "Changes/RoundPhases.cs", "        key.Proposer.Abandon();\n        table.Queue(key);",
          "        if (BUG) { _prepared.Add(key.Hash, key.Accept.Next); }\n"
