@@ -223,6 +223,31 @@ public sealed class RemovalFromGroupTests
             await AssertGroupServesAsync(cluster);
         });
 
+    /// <summary>With the vote of the discarded member, the group would need all three disks that remain.</summary>
+    [Fact]
+    public void A_group_that_is_promoting_a_removed_member_survives_a_lost_disk() => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, faulty) = (cluster.Members[0], cluster.Members[1]);
+            var removed = await cluster.Tools.AddLearnerAsync();
+            await cluster.PassAsync(8);
+            var slow = new ActorFault("journal", Number: 1) { Pause = TimeSpan.FromMilliseconds(300) };
+            cluster.Members.ForEach(member => member.ActorFault = slow);
+            await cluster.Tools.PromoteAsync(removed);
+            var removal = RemovalOf(removed, asked);
+
+            removed.Disk.IsSuspect = true;
+            await cluster.Tools.RetryAsync("the removal fails", () => cluster.Tools.AskAsync(asked.Process!, removal));
+            removed.Stop();
+            cluster.Members.Remove(removed);
+            await cluster.PassAsync(0.3);
+            ReplaceDisk(cluster, faulty);
+            cluster.Members.ForEach(static member => member.ActorFault = null);
+            await cluster.PassAsync(5);
+
+            await AssertGroupServesAsync(cluster);
+        });
+
     [Fact]
     public void A_member_answers_its_own_removal() => LedCluster.Run(
         async cluster => Assert.True(await RemoveAsync(cluster, cluster.Members[3], cluster.Members[3])),

@@ -16,8 +16,8 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
     private readonly SortedList<ulong, MemberList> _leaderless = [];
     private readonly HashSet<(NodeId Peer, ulong Group)> _reported = [];
 
-    /// <summary>The peers of the last release. They cannot read the report of a group without a leader.</summary>
-    private readonly HashSet<NodeId> _older = [];
+    /// <summary>The peers that can read the report of a group without a leader. The last release cannot.</summary>
+    private readonly HashSet<NodeId> _upgraded = [];
     private ulong _sentUnder;
     private Instant _sendAt;
 
@@ -48,15 +48,13 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
     public void LinkUp(NodeId peer, uint level)
     {
         _sendAt = default;
-        if (level == LinkLevel.Predecessor)
+        if (level > LinkLevel.Predecessor)
         {
-            _older.Add(peer);
-        }
-        else
-        {
-            _older.Remove(peer);
+            _upgraded.Add(peer);
         }
     }
+
+    public void LinkDown(NodeId peer) => _upgraded.Remove(peer);
 
     /// <summary>Older reports of groups could lack a member that has joined since.</summary>
     public void Reconfigured()
@@ -111,7 +109,7 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
             ? new MemberListPacket(MemberListMessage.Group, view.List, group.Group)
             : new MemberListPacket(MemberListMessage.LeaderlessGroup, group.List, group.Group);
         var bytes = report.ToBytes();
-        foreach (var member in report.Message == MemberListMessage.Group ? members : members.Except(_older))
+        foreach (var member in report.Message == MemberListMessage.Group ? members : members.Intersect(_upgraded))
         {
             peers.TrySend(member, PeerLane.Control, bytes);
         }

@@ -34,7 +34,8 @@ internal sealed class GroupVotes(MemberBoard board, ChangeProgress progress, Fun
         {
             MemberRole.Voter => !RunsWithout(progress.OwnCopyOf(group), list, member),
             MemberRole.Leaving => !hasLeader, // Until then, a power failure can bring its vote back.
-            _ => false,
+            null => false,
+            _ => list.Followed < board.List!.Voters.Number, // Under earlier voters, its promotion may have begun.
         };
     }
 

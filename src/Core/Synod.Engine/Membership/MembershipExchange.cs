@@ -91,6 +91,7 @@ internal sealed class MembershipExchange
         _peers.LinkDown(peer);
         _releases.LinkDown(peer);
         _watch.LinkDown(peer);
+        _progress.LinkDown(peer);
         _stores?.LinkDown(peer);
         _presence?.LinkDown(peer);
     }
