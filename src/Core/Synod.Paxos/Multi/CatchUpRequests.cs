@@ -5,7 +5,7 @@ namespace Synod.Paxos.Multi;
 /// answer is complete, when its next decree is overdue, or when its peer has fallen silent and another one can answer.
 /// </summary>
 internal sealed class CatchUpRequests(
-    ReplicaContext context, LogLearner learner, LogProposer proposer, Connectivity connectivity, PeersAhead ahead)
+    ReplicaContext context, LogLearner learner, Connectivity connectivity, PeersAhead ahead)
 {
     /// <summary>
     /// The most requests in a row without an answer. The last ones are a second apart, which is enough for a peer that
@@ -51,7 +51,7 @@ internal sealed class CatchUpRequests(
         var detour = NodeId.None;
         if (_isOpen && learner.ChosenUpTo < _last)
         {
-            detour = DetourOfLeader();
+            detour = Detour();
             var isReplaced = detour != NodeId.None || CanReplaceSilentPeer();
             if (context.Now < _retryAt + context.Delays.OfCatchUp(_peer).BeforeReplace && !isReplaced)
             {
@@ -185,13 +185,13 @@ internal sealed class CatchUpRequests(
         connectivity.LastHeartbeatOf(_peer) is null && !ahead.Contains(_peer) && NextPeer(_peer) != NodeId.None;
 
     /// <summary>
-    /// All clients wait for a new leader that lags. It has often asked its predecessor, whose full line has caused the
-    /// election.
+    /// A replica that lags has often asked the former leader, whose full line has caused the election. A request stays
+    /// with the present leader, because on lines that are all slow each answer would otherwise travel twice.
     /// </summary>
     /// <returns>A peer without a backlog that should get the open request instead, or none.</returns>
-    private NodeId DetourOfLeader()
+    private NodeId Detour()
     {
-        if (!proposer.IsLeading || _attempts > 0 || !HasBacklog(_peer))
+        if (_peer == connectivity.Leader.Node || _attempts > 0 || !HasBacklog(_peer))
         {
             return NodeId.None;
         }

@@ -123,7 +123,7 @@ public sealed partial class Replica
         _context.Enter(configuration);
         _proposer = new LogProposer(_context, _acceptor, _learner);
         _connectivity = new Connectivity(_context);
-        _catchUp = new CatchUpRequests(_context, _learner, _proposer, _connectivity, _ahead);
+        _catchUp = new CatchUpRequests(_context, _learner, _connectivity, _ahead);
         _readRounds = new ReadRounds(_context, _readQuestion);
         _leadership = new Leadership(_context, _learner, _proposer, _connectivity, _readRounds);
         _election = new Election(_context, _acceptor, _learner, _proposer, _connectivity, _leadership);

@@ -2,7 +2,7 @@ using Synod.Paxos.Multi;
 
 namespace Synod.Paxos.Tests.Multi;
 
-/// <summary>A new leader lags, and has asked a peer behind a full line.</summary>
+/// <summary>A replica lags, and has asked a peer behind a full line.</summary>
 public sealed class LeaderCatchUpTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
@@ -37,6 +37,24 @@ public sealed class LeaderCatchUpTests
         var (cluster, leader, lagging) = Found(5);
 
         AssertQuickCatchUp(cluster, leader, lagging, narrow: [(lagging + 1) % 5, (lagging + 2) % 5]);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 2)]
+    public void A_follower_leaves_a_peer_with_a_backlog_unless_that_is_the_leader(int placesBeforeLeader, int peers)
+    {
+        var (cluster, leader, _) = Found(3);
+        var lagging = (leader + 3 - placesBeforeLeader) % 3;
+        var asked = (lagging + 1) % 3;
+        var full = new LinkDelay(TimeSpan.Zero, Queued: Backlog, Progress: Backlog);
+        cluster.Delays = (from, _, kind) => from == asked && kind == MessageKind.Learn ? Backlog : default;
+        FallBehind(cluster, leader, lagging);
+
+        cluster[lagging].SetDelay(cluster.Configuration.Voters[asked], full, full);
+        cluster.Run(Backlog / 5);
+
+        Assert.Equal(peers, RequestsOf(cluster, lagging).Distinct().Count());
     }
 
     private static (ReplicaCluster Cluster, int Leader, int Lagging) Found(int count)
@@ -75,8 +93,8 @@ public sealed class LeaderCatchUpTests
         cluster.Inject(lagging, (replica, output) => replica.Campaign(cluster.Now, output));
         var time = cluster.RunUntil(() => cluster[lagging].ChosenUpTo >= chosen, Deadline);
 
-        Assert.True(cluster[lagging].IsLeading);
         Assert.InRange(time, TimeSpan.Zero, Backlog / 5);
+        cluster.RunUntil(() => cluster[lagging].IsLeading, Backlog / 5);
     }
 
     private static IEnumerable<int> RequestsOf(ReplicaCluster cluster, int replica) =>
