@@ -25,6 +25,7 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
         "Compare the members with synod hash, then clear the alarm with synod alarm clear";
 
     private long _leaderChanges;
+    private Ballot _countedLeader;
     private long _campaigns;
     private long _strangeMessages;
     private readonly HashSet<(NodeId Node, ReplicaEventKind Kind)> _logged = [];
@@ -54,7 +55,7 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
                 log.CampaignStarted(e.Ballot);
                 break;
             case ReplicaEventKind.LeadershipTaken:
-                Interlocked.Increment(ref _leaderChanges);
+                CountLeader(e.Ballot);
                 log.LeadershipTaken(e.Ballot);
                 break;
             case ReplicaEventKind.LeadershipLostToHigherBallot:
@@ -67,7 +68,7 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
                 log.LeadershipTransferred(e.Ballot);
                 break;
             case ReplicaEventKind.FollowingLeader:
-                Interlocked.Increment(ref _leaderChanges);
+                CountLeader(e.Ballot);
                 var leader = NameOf(e.Node);
                 log.FollowingLeader(leader, e.Ballot);
                 break;
@@ -98,6 +99,16 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
                     log.StrangeMessage(e.Node, e.Ballot);
                 }
                 break;
+        }
+    }
+
+    /// <summary>A member behind a bad line loses and finds the same leader again and again.</summary>
+    private void CountLeader(Ballot leader)
+    {
+        if (leader != _countedLeader)
+        {
+            _countedLeader = leader;
+            Interlocked.Increment(ref _leaderChanges);
         }
     }
 

@@ -30,6 +30,19 @@ public sealed class LogObserverTests
     }
 
     [Fact]
+    public void A_leader_that_is_found_again_is_no_change_of_the_leader()
+    {
+        var observer = new LogObserver(new WarningCounter(), [], static _ => { });
+        var first = new Ballot(1, new NodeId(2), 1);
+        foreach (var ballot in new[] { first, first, first, first with { Round = 2 } })
+        {
+            observer.Replica(new ReplicaEvent(ReplicaEventKind.FollowingLeader, ballot, ballot.Node));
+            observer.Replica(new ReplicaEvent(ReplicaEventKind.LeaderLost, Ballot.None, NodeId.None));
+        }
+        Assert.Equal(2, observer.LeaderChanges);
+    }
+
+    [Fact]
     public void A_full_store_is_one_warning_with_the_remedy_however_many_members_say_so()
     {
         var log = new WarningCounter();
