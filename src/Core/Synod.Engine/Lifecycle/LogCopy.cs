@@ -64,7 +64,7 @@ public sealed class LogCopy(StoreName store, StateMachineNode node)
                 store, hasRead ? StoreCondition.Unavailable : StoreCondition.Incomplete,
                 status.IsStalled
                     ? "applies no write until another member sends a damaged value"
-                    : "no leader; a majority of the members must run");
+                    : "no leader; a majority of the members must run, and reach this one");
         }
         if (!hasRead && Interlocked.Exchange(ref _isReading, 1) == 0)
         {

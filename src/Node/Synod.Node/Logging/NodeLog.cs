@@ -157,8 +157,8 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         LogLevel.Warning,
-        "a peer reports chosen slots but does not send them; the report is ignored until it does. Check its log "
-        + "and disk peer={Peer}")]
+        "a peer reports chosen slots but does not send them; the report is ignored until it does. Check its log, "
+        + "its disk and the line to it peer={Peer}")]
     public static partial void ChosenReportNotServed(this ILogger log, string peer);
 
     [LoggerMessage(LogLevel.Information, "connected peer={Peer}")]
