@@ -1,3 +1,6 @@
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Life;
 using static Synod.Simulation.Tests.SlowCluster;
 
 namespace Synod.Simulation.Tests;
@@ -29,4 +32,38 @@ public sealed class RegisterRefillTests
             await cluster.World.Routines.DelayAsync(5000);
             Assert.InRange(meter.Bytes() / (values * valueBytes), 0.8, 1.05);
         });
+
+    /// <summary>A round of the client takes many round trips, because its value needs a second on the line.</summary>
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(1600)]
+    [InlineData(1900)]
+    public void A_repair_and_a_client_do_not_keep_outbidding_each_other(int milliseconds) =>
+        Run("registers", async cluster =>
+        {
+            var (members, value) = (cluster.Members, new byte[Megabyte]);
+            Assert.True(await WriteAsync(members[0]));
+            Assert.True(await WriteAsync(members[0]));
+            await cluster.SlowDownAsync(mbit: 10, roundTrip: 140);
+            members[2].Stop();
+            members[2].Wipe();
+            cluster.Tools.Start(members[2]);
+            await cluster.World.Routines.DelayAsync(milliseconds);
+
+            for (var end = cluster.World.Routines.Now + TimeSpan.FromSeconds(30); cluster.World.Routines.Now < end;)
+            {
+                var meter = cluster.Measure();
+                Assert.True(await WriteAsync(members[1]), "a write fails");
+                Assert.InRange(meter.Seconds(), 0, 2.5);
+            }
+
+            Assert.True(members[2].IsReady, "the refill has not ended");
+
+            Task<bool> WriteAsync(NodeMachine member)
+            {
+                Array.Fill(value, (byte)(value[0] + 1)); // A similar value would travel as a patch.
+                var key = $"long{value[0] % 2}";
+                return PlainWrites.WriteAsync(member.Process!.Find(StoreName.Registers)!, key, value);
+            }
+        }, seed: (ulong)milliseconds);
 }

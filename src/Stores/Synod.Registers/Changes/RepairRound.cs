@@ -93,12 +93,18 @@ internal sealed class RepairRound(RegisterContext context, ChangeApplication app
 
     /// <summary>
     /// A repair waits longer if another node has begun a round of the register. On a long link the two would outbid
-    /// each other many times.
+    /// each other many times. Each message of that round can also wait for a long value.
     /// </summary>
-    public override TimeSpan YieldOf(KeyProposer key, ulong draw) =>
-        Context.Acceptor.Find(key.Key.Span).Promised > key.Proposer.Ballot
-            ? Context.NearestRoundTrip() * YieldedRoundTrips * (1 + (draw / (double)ulong.MaxValue))
-            : TimeSpan.Zero;
+    public override TimeSpan YieldOf(KeyProposer key, ulong draw)
+    {
+        var rival = Context.Acceptor.Peek(key.Key.Span).Promised;
+        if (rival <= key.Proposer.Ballot)
+        {
+            return TimeSpan.Zero;
+        }
+        var roundTrip = Context.NearestRoundTrip() + Context.Links.DelayOf(rival.Node, PeerLane.Data).Progress;
+        return roundTrip * YieldedRoundTrips * (1 + (draw / (double)ulong.MaxValue));
+    }
 
     /// <summary>
     /// A repair ends if another node has written the register meanwhile, because the next list shows whether it is
