@@ -29,8 +29,8 @@ internal sealed class RegisterAcceptor(
     /// </summary>
     private const int WithoutValueBytesMax = 4 << 20;
 
-    /// <summary>After a start, a tombstone waits only this part of the usual time, for the links.</summary>
-    private const int RestoredWaitDivisor = 20;
+    /// <summary>A tombstone that has waited before waits only this part of the usual time, for the links.</summary>
+    private const int SecondWaitDivisor = 20;
 
     private readonly RegisterContent _content = new();
     private readonly RemovalQueue _withoutValue = new();
@@ -83,6 +83,8 @@ internal sealed class RegisterAcceptor(
 
     /// <summary>Whether <see cref="Transactions"/> has learnt of all that was recovered from the disk.</summary>
     public bool HasRestored => _restoredUpTo is null;
+
+    private TimeSpan SecondWait => options.RemoveAfter / SecondWaitDivisor;
 
     /// <summary>What a register stores about transactions, durable or not.</summary>
     public TransactionState TransactionsOf(ReadOnlySpan<byte> key) =>
@@ -256,7 +258,7 @@ internal sealed class RegisterAcceptor(
                 && (head.TimeToLive != 0 || !head.HasPayload || head.TransactionBytes > 0))
             {
                 // A tombstone has waited before the restart. Otherwise frequent restarts would keep all of them.
-                Observe(register.Key, KeyHash.Of(register.Key), head, options.RemoveAfter / RestoredWaitDivisor);
+                Observe(register.Key, KeyHash.Of(register.Key), head, SecondWait);
             }
             position = table.Next(position);
         }
@@ -339,7 +341,9 @@ internal sealed class RegisterAcceptor(
             {
                 Transactions.Accepted(hash, _content.Transactions);
             }
-            if (!keepsWait && Observe(key, hash, head, options.RemoveAfter))
+            // A tombstone without a change only replaces a dead value, whose register the others have removed already.
+            var removeAfter = head.KeptBytes == 0 ? SecondWait : options.RemoveAfter;
+            if (!keepsWait && Observe(key, hash, head, removeAfter))
             {
                 records.AddExpiresSince(expiries.RunningTime(Now) + 1);
                 foreach (var ages in ExpiryStamp.IsOf(head.ExpiryStamp, accept.Ballot) ? [] : AgeCatchUps)

@@ -58,6 +58,24 @@ public sealed class HorizonTests
         Assert.DoesNotContain(held, static value => value?.Span.EndsWith("old"u8) == true);
     }
 
+    /// <summary>Otherwise they would add up, if the next voter leaves with them before their wait has ended.</summary>
+    [Fact]
+    public void The_tombstones_that_a_returned_voter_writes_again_do_not_wait_a_second_time()
+    {
+        _cluster = new TestCluster(3, Options with { RemoveAfter = TimeSpan.FromSeconds(4) });
+        var keys = Enumerable.Range(0, 50).Select(static i => $"key{i}").ToList();
+        keys.ForEach(key => _cluster.Change(3, key, "set old"));
+        keys.ForEach(key => _cluster.Change(3, key, "delete"));
+        _cluster.Pass(20);
+        _cluster.Kill(3);
+        _cluster.Run(() => _cluster[1].Count + _cluster[2].Count == 0);
+
+        _cluster.Restart(3);
+        _cluster.Pass(1000);
+
+        Assert.Equal([0, 0, 0], [_cluster[1].Count, _cluster[2].Count, _cluster[3].Count]);
+    }
+
     [Fact]
     public void A_conditional_Accept_is_not_based_on_a_deleted_value()
     {
