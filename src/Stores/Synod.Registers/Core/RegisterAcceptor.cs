@@ -341,7 +341,7 @@ internal sealed class RegisterAcceptor(
             {
                 Transactions.Accepted(hash, _content.Transactions);
             }
-            // A tombstone without a change only replaces a dead value, whose register the others have removed already.
+            // A tombstone without a change is no deletion. It mostly replaces a value whose removal a voter has missed.
             var removeAfter = head.KeptBytes == 0 ? SecondWait : options.RemoveAfter;
             if (!keepsWait && Observe(key, hash, head, removeAfter))
             {
