@@ -55,4 +55,25 @@ public sealed class DrainedSuccessorTests
         Assert.True(answered[0] > 0.8, $"the first leader has answered {answered[0]:P0} of its writes");
         Assert.True(answered[1] > 0.8, $"the follower has answered {answered[1]:P0} of its writes");
     });
+
+    /// <summary>The narrow line is idle while the drained member leads, so the former leader looks sound.</summary>
+    [Fact]
+    public void A_drained_member_and_the_leader_that_it_has_relieved_do_not_keep_taking_turns() => Run(async cluster =>
+    {
+        var leader = cluster.Leader;
+        var follower = cluster.OtherThan(leader);
+        var drained = cluster.Members.Single(member => member != leader && member != follower);
+        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
+        cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = 250_000;
+        await LoadAsync();
+        var elections = cluster.Elections;
+
+        await LoadAsync();
+
+        Assert.InRange(cluster.Elections - elections, 0, 4);
+
+        Task LoadAsync() => Task.WhenAll(
+            cluster.LoadAsync(() => leader, StoreName.Keys, 70_000, seconds: 300),
+            cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 300));
+    });
 }

@@ -27,6 +27,9 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
 
     /// <summary>Every voter counts the lost leaders with a higher priority than its own.</summary>
     private readonly Backoff _favourites = new(TimeSpan.FromSeconds(3), factor: 2, TimeSpan.FromMinutes(10));
+
+    /// <summary>A drained member counts the leaders that it has relieved, whose idle lines look sound.</summary>
+    private readonly Backoff _reliefs = new(DrainedWait, factor: 8, TimeSpan.FromMinutes(10));
     private NodeId _leader;
     private (Instant At, ulong Configuration) _leaderSeen;
     private bool _wasLeaderPreferred;
@@ -62,6 +65,10 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     public void Look(Instant now)
     {
         FollowLeader(now);
+        if (!proofs.StandingOf(_self).IsDrained)
+        {
+            _reliefs.Reset();
+        }
         _leaderLateness.SampleCondition(now, host.Delays.LatenessOf(_leader) >= LateAfter);
         if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
         {
@@ -127,7 +134,7 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     private Ranking RankingAt(Instant now) => node.Members.RankingAt(now, host.Configuration);
 
     private Instant YieldsFrom(Instant now) =>
-        _outrankedSince + (proofs.StandingOf(_self).IsDrained ? DrainedWait : _favourites.WaitAt(now));
+        _outrankedSince + (proofs.StandingOf(_self).IsDrained ? _reliefs : _favourites).WaitAt(now);
 
     private bool IsOutranked()
     {
@@ -164,6 +171,10 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
             if (_hadLeaderHandicap)
             {
                 _backlogs.Fail(now);
+            }
+            if (_hadLeaderHandicap && host.IsLeading && proofs.StandingOf(_self).IsDrained)
+            {
+                _reliefs.Fail(now);
             }
             _own.RestartOverloadWait();
             _leaderLateness.Excuse();

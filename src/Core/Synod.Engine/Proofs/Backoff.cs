@@ -18,6 +18,8 @@ internal sealed class Backoff(TimeSpan first, int factor, TimeSpan calmFor)
         _wait = _wait * factor < WaitMax ? _wait * factor : WaitMax;
     }
 
+    public void Reset() => _until = default;
+
     /// <summary>The calm time has not begun yet.</summary>
     public void Prolong(Instant now)
     {
