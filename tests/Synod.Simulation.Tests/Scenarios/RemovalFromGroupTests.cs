@@ -161,6 +161,23 @@ public sealed class RemovalFromGroupTests
             Assert.True(await RemoveAsync(cluster, learner, cluster.Members[0]));
         });
 
+    /// <summary>The group cannot follow the demotion, which gives the learner no vote.</summary>
+    [Fact]
+    public void The_removal_of_a_learner_waits_for_no_group_that_has_missed_a_change_of_another_voter() => LedCluster.Run(
+        async cluster =>
+        {
+            var learner = await cluster.Tools.AddLearnerAsync();
+            await cluster.PassAsync(5);
+            await StopGroupAsync(cluster, cluster.Members[1]);
+            await StopGroupAsync(cluster, cluster.Members[2]);
+            await cluster.PassAsync(5);
+            await cluster.Tools.DemoteAsync(cluster.Members[3]);
+            await cluster.PassAsync(5);
+
+            Assert.True(await RemoveAsync(cluster, learner, cluster.Members[0]), "the removal times out");
+        },
+        members: 4);
+
     [Fact]
     public void A_member_without_a_copy_removes_a_learner_while_a_group_has_no_leader() => LedCluster.Run(
         async cluster =>

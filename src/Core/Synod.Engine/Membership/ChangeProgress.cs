@@ -78,7 +78,8 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
         var isFirst = _reported.Add((from, report.Number));
         if (isFirst && OwnCopyOf((uint)report.Number) is { } own)
         {
-            Report(own, [from]); // The peer may have entered the configuration after this node's report, and dropped it.
+            // The peer may have entered the configuration after this node's report, and dropped it.
+            Report(own, [from]);
         }
     }
 

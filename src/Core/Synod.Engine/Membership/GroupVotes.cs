@@ -35,9 +35,17 @@ internal sealed class GroupVotes(MemberBoard board, ChangeProgress progress, Fun
             MemberRole.Voter => !RunsWithout(progress.OwnCopyOf(group), list, member),
             MemberRole.Leaving => !hasLeader, // Until then, a power failure can bring its vote back.
             null => false,
-            _ => list.Followed < board.List!.Voters.Number, // Under earlier voters, its promotion may have begun.
+            _ => list.Followed < WithoutVoteSince(member), // Under an earlier list, its promotion may have begun.
         };
     }
+
+    /// <summary>The number of a list of group 0 from which on a member is known to have had no vote.</summary>
+    private ulong WithoutVoteSince(NodeId member) => board.List!.PreviousVoters switch
+    {
+        null => 0,
+        var previous when previous.IsVoter(member) => board.List.Voters.Number,
+        var previous => previous.Number,
+    };
 
     /// <summary>
     /// A group that runs without a voter loses nothing when it is switched off. But until the group has dropped a

@@ -20,7 +20,7 @@ internal enum MemberListMessage : byte
 
     // The number 5 is not used again. Only the release 0.1.0 needed it.
 
-    /// <summary>The list that the group with this number has reached at the sender, which knows a leader there.</summary>
+    /// <summary>The list that the group with this number has reached at the sender, under a leader.</summary>
     Group = 6,
 
     /// <summary>The same without a leader. The list is missing if the sender's copy has none yet.</summary>

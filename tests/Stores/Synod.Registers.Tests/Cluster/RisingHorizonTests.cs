@@ -16,7 +16,7 @@ public sealed class RisingHorizonTests
 
     private readonly TestCluster _cluster = new(3, Options);
 
-    /// <summary>Only n2 has too many tombstones. It draws the horizons, and can use up its rounds faster than n1.</summary>
+    /// <summary>Only n2 has too many tombstones. It draws the horizons, and can use more rounds than n1.</summary>
     [Theory]
     [InlineData(false, 0)]
     [InlineData(false, 10)]
