@@ -163,7 +163,7 @@ public sealed class RemovalFromGroupTests
 
     /// <summary>The group cannot follow the demotion, which gives the learner no vote.</summary>
     [Fact]
-    public void The_removal_of_a_learner_waits_for_no_group_that_has_missed_a_change_of_another_voter() => LedCluster.Run(
+    public void The_removal_of_a_learner_waits_for_no_group_that_has_missed_another_change() => LedCluster.Run(
         async cluster =>
         {
             var learner = await cluster.Tools.AddLearnerAsync();
