@@ -25,6 +25,10 @@ public sealed class MembershipWorldTests(ITestOutputHelper output)
         Assert.Empty(MembershipWorld.Run(seed).Violations);
 
     [Fact]
+    public void A_late_request_adds_a_member_that_never_starts() =>
+        Assert.Empty(MembershipWorld.Run(471597886285).Violations);
+
+    [Fact]
     public void A_member_is_promoted_although_many_decrees_are_chosen_between_its_heartbeats() =>
         Assert.Empty(MembershipWorld.Run(704).Violations);
 }

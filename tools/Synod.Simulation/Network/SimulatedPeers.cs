@@ -28,8 +28,9 @@ internal sealed class SimulatedPeers(SimulatedNetwork network, int machine, Data
     /// <summary>Events that were not taken yet.</summary>
     public int Waiting => _events.Sum(lane => lane.Count);
 
+    /// <summary>A late request can add a member for which the world has no machine. Its link is down.</summary>
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
-        !IsDead && network.Send(this, (int)to.Number - 1, lane, frame);
+        !IsDead && to.Number <= network.Machines && network.Send(this, (int)to.Number - 1, lane, frame);
 
     public bool TryTakeEvent(out PeerEvent e, PeerLane upTo = PeerLane.Bulk)
     {
