@@ -20,6 +20,12 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
     public void Large_clusters_keep_their_copies_too(int members) =>
         Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(1), members).Violations);
 
+    /// <summary>The link to the dead uploader stays open, and no other member has a chunk that it has listed.</summary>
+    [Fact]
+    [Trait("Category", "System")]
+    public void The_content_settles_beside_the_upload_of_a_member_that_has_lost_its_power() =>
+        Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(195025658029), 4).Violations);
+
     [Fact]
     [Trait("Category", "System")]
     public void The_judge_finds_a_member_that_confirms_chunks_which_it_lacks()

@@ -157,15 +157,16 @@ internal sealed class ChunkCopies(BlobNode node)
         ChunkPacket request, IReadOnlyList<NodeId> owners, IEnumerable<NodeId> couldHaveIt)
     {
         var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
-        List<Task> asked = [];
+        List<(NodeId Peer, Task Answer)> asked = [];
+        var hasEnded = false;
         List<NodeId> lacking = [node.Environment.Self];
         var nearest = owners.OrderBy(owner => node.Calls.DelayOf(owner).BeforeRepeat);
         foreach (var peer in nearest.Union(node.Calls.Connected).ToList())
         {
             if (peer != node.Environment.Self && !found.Task.IsCompleted)
             {
-                asked.Add(AskAsync(peer));
-                var (ended, askedAt) = (Task.WhenAny(found.Task, asked[^1]), node.Actor.Now);
+                asked.Add((peer, AskAsync(peer)));
+                var (ended, askedAt) = (Task.WhenAny(found.Task, asked[^1].Answer), node.Actor.Now);
                 do
                 {
                     var patience = node.Options.RetryAfter + (node.Calls.DelayOf(peer).RoundTrip * 2);
@@ -174,13 +175,16 @@ internal sealed class ChunkCopies(BlobNode node)
                 while (!ended.IsCompleted && node.Calls.IsDelayedByLink(peer, askedAt));
             }
         }
-        await Task.WhenAny(found.Task, Task.WhenAll(asked));
+        // The link to a dead member can stay open. Each search for a lost chunk would then wait for its timeout.
+        var awaited = asked.Where(each => !node.Placement.IsOn || node.Calls.Reaches(each.Peer));
+        await Task.WhenAny(found.Task, Task.WhenAll(awaited.Select(static each => each.Answer)));
+        hasEnded = true;
         return found.Task.IsCompleted ? (await found.Task, false)
             : (default(ReadOnlyMemory<byte>?), !couldHaveIt.Except(lacking).Any());
 
         async Task AskAsync(NodeId peer)
         {
-            var answer = await node.Calls.CallAsync(peer, request, () => found.Task.IsCompleted);
+            var answer = await node.Calls.CallAsync(peer, request, () => hasEnded || found.Task.IsCompleted);
             if (answer.Status == ChunkStatus.Missing)
             {
                 lacking.Add(peer);

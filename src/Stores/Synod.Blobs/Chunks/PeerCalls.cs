@@ -35,7 +35,7 @@ internal sealed class PeerCalls(BlobNode node)
 
     private readonly SortedDictionary<NodeId, List<Call>> _connected = [];
     private readonly HashSet<(NodeId, ulong)> _served = [];
-    private readonly Dictionary<NodeId, Instant> _lostAt = [];
+    private readonly Dictionary<NodeId, Instant> _presentAt = [];
     private readonly Dictionary<NodeId, Instant> _answeredAt = [];
     private readonly ByteWriter _packet = new();
     private Instant _startedAt = Instant.Never;
@@ -48,9 +48,12 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>The peers with a link. It may include this node.</summary>
     public IEnumerable<NodeId> Connected => _connected.Keys;
 
-    /// <summary>Whether a peer has had no link for at least this time.</summary>
+    /// <summary>Whether a peer has a link. With placement, its reports must show that it still runs.</summary>
+    public bool IsPresent(NodeId peer) => node.Placement.IsOn ? Reaches(peer) : _connected.ContainsKey(peer);
+
+    /// <summary>Whether a peer has not been present for at least this time.</summary>
     public bool IsAway(NodeId peer, TimeSpan time) =>
-        !_connected.ContainsKey(peer) && node.Actor.Now - _lostAt.GetValueOrDefault(peer, _startedAt) >= time;
+        !IsPresent(peer) && node.Actor.Now - _presentAt.GetValueOrDefault(peer, _startedAt) >= time;
 
     /// <summary>
     /// With placement: whether a member answers. A link can outlast a machine that has lost its power.
@@ -179,6 +182,11 @@ internal sealed class PeerCalls(BlobNode node)
         switch (e.Kind)
         {
             case var _ when e.Lane == PeerLane.Control && node.Placement.Reports.Take(e):
+                if (IsPresent(e.From))
+                {
+                    _presentAt[e.From] = node.Actor.Now;
+                }
+                break;
             case var _ when e.Lane == PeerLane.Data && node.Relay.Take(e):
                 break;
             case PeerEventKind.Frame when ChunkPacket.Read(e.Frame) is { } packet:
@@ -192,7 +200,7 @@ internal sealed class PeerCalls(BlobNode node)
                 LinksOpened++;
                 break;
             case PeerEventKind.LinkDown when e.Lane == PeerLane.Bulk && _connected.Remove(e.From, out var calls):
-                _lostAt[e.From] = node.Actor.Now;
+                _presentAt[e.From] = node.Actor.Now;
                 End(calls, calls);
                 break;
         }
@@ -225,7 +233,7 @@ internal sealed class PeerCalls(BlobNode node)
         else if (request.Message == ChunkMessage.FindUpload)
         {
             var runs = node.Uploads.ContainsKey((ulong)request.Id.Low)
-                || Connected.Any(peer => peer.Number == request.Id.High);
+                || Connected.Any(peer => peer.Number == request.Id.High && IsPresent(peer));
             answer = answer with { Status = runs ? ChunkStatus.Done : ChunkStatus.Missing };
         }
         else if (request.Message == ChunkMessage.Census)

@@ -4,7 +4,7 @@ using Synod.Paxos;
 namespace Synod.Blobs.Maintenance;
 
 /// <summary>
-/// Finds the peers whose uploads one review cancels. A majority of the voters must lack the link to such a peer.
+/// Finds the peers whose uploads one review cancels. A majority of the voters must miss such a peer.
 /// Otherwise one voter with a broken link would cancel the uploads of a healthy majority.
 /// </summary>
 internal sealed class AbsentUploaders(BlobNode node)
@@ -14,7 +14,7 @@ internal sealed class AbsentUploaders(BlobNode node)
 
     public bool Contains(NodeId peer) => _confirmed.Contains(peer) && IsAway(peer);
 
-    /// <summary>Asks the voters, once for each of these nodes that has had no link for an interval.</summary>
+    /// <summary>Asks the voters, once for each of these nodes that has been away for an interval.</summary>
     public async Task CheckAsync(IEnumerable<NodeId> uploaders)
     {
         foreach (var peer in uploaders.Where(IsAway))
