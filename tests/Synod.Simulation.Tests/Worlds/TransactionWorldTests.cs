@@ -29,6 +29,11 @@ public sealed class TransactionWorldTests(ITestOutputHelper output)
     public void A_record_that_recovery_has_discarded_is_no_acceptance() =>
         Assert.Empty(TransactionWorld.Run(700684429780).Violations);
 
+    /// <summary>A power failure loses the record with that time, but not the beginning of the new segment.</summary>
+    [Fact]
+    public void The_running_time_at_the_beginning_of_a_segment_is_durable() =>
+        Assert.Empty(TransactionWorld.Run(648747055826).Violations);
+
     [Fact]
     public void The_same_seed_gives_the_same_run() => Assert.Equal(
         TransactionWorld.Run(3).Registers.Scheduler.TraceHash, TransactionWorld.Run(3).Registers.Scheduler.TraceHash);

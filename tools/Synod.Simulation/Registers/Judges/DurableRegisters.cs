@@ -23,7 +23,7 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
     /// <summary>Only from the running process. A torn record that recovery has discarded can be ahead of it.</summary>
     private RegisterCarry _ofProcess;
 
-    /// <summary>The highest mark, horizons and configuration.</summary>
+    /// <summary>The highest mark, running time, horizons and configuration.</summary>
     public RegisterCarry Carry => _carry;
 
     /// <summary>A ballot belongs to one register, so the key is not needed.</summary>
@@ -55,6 +55,7 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
             _carry = _carry with
             {
                 Mark = Math.Max(_carry.Mark, carry.Mark),
+                RunningTime = Math.Max(_carry.RunningTime, carry.RunningTime),
                 Membership = _carry.Membership.Max(carry.Membership),
                 Horizons = _carry.Horizons.Max(carry.Horizons),
             };
