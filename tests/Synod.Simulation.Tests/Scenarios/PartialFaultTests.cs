@@ -144,6 +144,10 @@ public sealed class PartialFaultTests
     public void A_leader_steps_aside_if_only_its_line_to_a_waiting_follower_is_full() =>
         RunNarrow(20445, Traffic.LongWrites, Place.OneLink);
 
+    /// <summary>Its burst leaves just when all lines slow down, so the next mark needs seconds to arrive.</summary>
+    [Fact]
+    public void A_member_whose_frames_still_arrive_stays_in_the_balancer() => Run(null, 648747057074);
+
     [Fact]
     public void A_group_drops_its_removed_leader_whose_keys_hang() => Run(
         new(Victim.Leader, Place.Actor, Manner.Hangs, Traffic.Idle, Stage.Shrinking)

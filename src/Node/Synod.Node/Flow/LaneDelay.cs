@@ -19,6 +19,8 @@ internal sealed class LaneDelay(SendWindow window)
     private LaneReport _peer;
     private Instant _peerUntil;
     private (Instant Since, Instant Until) _incomplete;
+    private Instant _pieceAt;
+    private Instant _frameAt;
 
     /// <summary>Takes the wait of bytes that the peer has confirmed.</summary>
     public void Confirmed(Instant now, TimeSpan waited)
@@ -36,13 +38,23 @@ internal sealed class LaneDelay(SendWindow window)
         ForgetIfOver(now);
         if (report.Queued > TimeSpan.Zero)
         {
-            (_peer, _peerUntil) = (report, now + HoldsFor);
+            _peer = report with { Progress = Max(report.Progress, UnmarkedWait(now, report.Queued)) };
+            _peerUntil = now + HoldsFor;
         }
     }
 
     /// <summary>Takes a piece of the peer. It shows a late frame a round trip before the peer's report.</summary>
-    public void TakePiece(Instant now, bool isLast) =>
-        _incomplete = isLast ? default : (now < _incomplete.Until ? _incomplete.Since : now, now + HoldsFor);
+    public void TakePiece(Instant now, in Piece piece, bool isLast)
+    {
+        _pieceAt = now;
+        if (!piece.Bytes.IsEmpty)
+        {
+            _incomplete = isLast ? default : (now < _incomplete.Until ? _incomplete.Since : now, now + HoldsFor);
+        }
+    }
+
+    /// <summary>Takes the arrival of a frame that the peer has sent unchanged.</summary>
+    public void TakeFrame(Instant now) => _frameAt = now;
 
     /// <summary>
     /// The delay of this direction, for the peer. It is zero unless frames are late now. Otherwise the reports of the
@@ -75,6 +87,16 @@ internal sealed class LaneDelay(SendWindow window)
     private static TimeSpan IfLate(TimeSpan time) => time > LateAfter ? time : TimeSpan.Zero;
 
     private TimeSpan Waiting(Instant now) => IfLate(now - (window.WaitingSince ?? now) - window.RoundTrip);
+
+    /// <summary>
+    /// How long the last frame has waited in front of the peer's oldest mark. The peer cannot know that it has arrived,
+    /// and a link that has suddenly slowed down needs many seconds for the frames between two marks.
+    /// </summary>
+    private TimeSpan UnmarkedWait(Instant now, TimeSpan queued)
+    {
+        var waitsSince = now - _pieceAt < queued ? _pieceAt : now + -queued;
+        return now - _frameAt < HoldsFor ? _frameAt - waitsSince : TimeSpan.Zero;
+    }
 
     private void ForgetIfOver(Instant now)
     {

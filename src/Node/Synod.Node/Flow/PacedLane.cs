@@ -94,12 +94,18 @@ internal sealed class PacedLane
         {
             var frame = _assembly.Add(piece);
             _speed.Take(now, _assembly.Received);
-            if (!piece.Bytes.IsEmpty)
-            {
-                _delay.TakePiece(now, isLast: frame is not null);
-            }
+            _delay.TakePiece(now, piece, isLast: frame is not null);
             Report(now);
             return frame;
+        }
+    }
+
+    /// <inheritdoc cref="LaneDelay.TakeFrame"/>
+    public void TakeFrame(Instant now)
+    {
+        lock (_gate)
+        {
+            _delay.TakeFrame(now);
         }
     }
 

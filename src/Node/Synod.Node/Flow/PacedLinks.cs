@@ -61,6 +61,7 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
             }
             if (PacketStart.KindOf(e.Frame.Span) != PacketKind.Flow)
             {
+                Find(e.From, e.Lane)?.TakeFrame(machine.Now);
                 return true;
             }
             if (Take(e) is { } whole)

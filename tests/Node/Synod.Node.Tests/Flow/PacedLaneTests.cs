@@ -39,6 +39,28 @@ public sealed class PacedLaneTests
     }
 
     [Theory]
+    [InlineData(100)]
+    [InlineData(50_000)]
+    public void Frames_between_two_marks_show_their_progress_on_a_link_that_has_slowed_down(int frameBytes)
+    {
+        var wire = new Wire(1000, 2);
+        wire.Near.Send(PeerLane.Data, FrameOf(1, 4 * Megabyte));
+        wire.Pass(3000);
+        // Reports overtake the frames, as on a connection of their own.
+        var queued = TimeSpan.Zero;
+        wire.Copies = lane => [lane == PeerLane.Data ? queued : TimeSpan.Zero];
+
+        for (var sent = 0; sent < Megabyte; sent += frameBytes)
+        {
+            queued += TimeSpan.FromSeconds(frameBytes / 50_000.0);
+            wire.Near.Send(PeerLane.Data, FrameOf(2, frameBytes));
+        }
+        wire.Pass(5000);
+
+        Assert.InRange(wire.Far.DataDelay.Progress.TotalSeconds, 2, 5);
+    }
+
+    [Theory]
     [InlineData(4, false)]
     [InlineData(6, true)]
     public void A_lane_is_wide_while_it_delivers_5_Mbit(int mbit, bool isWide)

@@ -112,8 +112,12 @@ internal sealed class Wire
                 var report = LaneReport.Read(packet)!.Value;
                 this[report.Lane].Take(_wire.Now, report);
             }
-            else if ((PacketStart.KindOf(packet) != PacketKind.Flow
-                ? packet : this[lane].Take(_wire.Now, Piece.Read(packet, int.MaxValue)!.Value)) is { } frame)
+            else if (PacketStart.KindOf(packet) != PacketKind.Flow)
+            {
+                this[lane].TakeFrame(_wire.Now);
+                Frames.Add((lane, packet));
+            }
+            else if (this[lane].Take(_wire.Now, Piece.Read(packet, int.MaxValue)!.Value) is { } frame)
             {
                 Frames.Add((lane, frame));
             }
