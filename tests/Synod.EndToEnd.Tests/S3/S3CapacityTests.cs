@@ -13,6 +13,7 @@ public sealed class S3CapacityTests(ITestOutputHelper output)
     {
         await using var s3 = new S3Cluster();
         await s3.StartAsync(output, 3, "--s3-copies", "3");
+        await WaitForStatusAsync("S3 content lies on up to three members");
         var (voters, learner) = (s3.Nodes, await s3.Cluster.NewNodeAsync("n4"));
         await SynodAsync("member", "add", "n4", learner.PeerUrl, "--learner");
         s3.Start(learner, "--initial-cluster-state", "existing", "--zone", "attic");
@@ -22,10 +23,7 @@ public sealed class S3CapacityTests(ITestOutputHelper output)
         await AssertObjectsAsync(learner);
         Assert.NotEmpty(S3Cluster.ChunksOf(learner));
 
-        var status = "";
-        await TestCluster.WaitAsync("all chunks have three copies", async () =>
-            (status = await SynodAsync("status")).Contains("can lose 2 disks now", StringComparison.Ordinal));
-        Assert.Matches(@"\nn4 +attic +\d\d %", status);
+        Assert.Matches(@"\nn4 +attic +\d\d %", await WaitForStatusAsync("can lose 2 disks now"));
 
         Assert.Contains("The others have the content of n4", await SynodAsync("member", "remove", "n4"));
         Assert.Equal(1, await learner.ExitAsync());
@@ -41,10 +39,21 @@ public sealed class S3CapacityTests(ITestOutputHelper output)
             }
         }
 
+        async Task<string> WaitForStatusAsync(string text)
+        {
+            var status = "";
+            await TestCluster.WaitAsync($"the status says \"{text}\"", async () =>
+            {
+                status = await SynodAsync("status");
+                return status.Contains(text, StringComparison.Ordinal);
+            });
+            return status;
+        }
+
         async Task<string> SynodAsync(params string[] words)
         {
             var result = await RunningCommand.RunAsync(
-                await SynodExecutable.PathAsync(), [.. words, "--endpoints", voters[0].ClientUrl, "--timeout", "30"]);
+                await SynodExecutable.PathAsync(), [.. words, "--endpoints", s3.Nodes[0].ClientUrl, "--timeout", "30"]);
             Assert.True(result.ExitCode == 0, result.Everything);
             return result.Everything;
         }
