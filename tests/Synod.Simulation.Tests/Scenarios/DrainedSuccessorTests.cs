@@ -1,5 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Node.Proofs;
+using Synod.Simulation.WholeNodes;
 using static Synod.Simulation.Tests.LedCluster;
 
 namespace Synod.Simulation.Tests;
@@ -13,11 +14,7 @@ public sealed class DrainedSuccessorTests
     [Fact]
     public void A_narrow_line_to_one_follower_makes_an_undrained_member_the_leader() => Run(async cluster =>
     {
-        var leader = cluster.Leader;
-        var follower = cluster.OtherThan(leader);
-        var drained = cluster.Members.First(member => member != leader && member != follower);
-        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
-        cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = 250_000;
+        var (leader, follower, drained) = await DrainAndNarrowAsync(cluster, 250_000);
 
         var secondsLed = 0;
         for (var second = 0; second < 40; second++)
@@ -42,11 +39,7 @@ public sealed class DrainedSuccessorTests
             cluster.World.Network.Reset(from, to);
         }
         await cluster.PassAsync(10);
-        var leader = cluster.Leader;
-        var follower = cluster.OtherThan(leader);
-        var drained = cluster.Members.Single(member => member != leader && member != follower);
-        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
-        cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = 16_000;
+        var (leader, follower, _) = await DrainAndNarrowAsync(cluster, 16_000);
 
         var answered = await Task.WhenAll(
             cluster.LoadAsync(() => leader, StoreName.Keys, 8_000, seconds: 300),
@@ -60,11 +53,7 @@ public sealed class DrainedSuccessorTests
     [Fact]
     public void A_drained_member_and_the_leader_that_it_has_relieved_do_not_keep_taking_turns() => Run(async cluster =>
     {
-        var leader = cluster.Leader;
-        var follower = cluster.OtherThan(leader);
-        var drained = cluster.Members.Single(member => member != leader && member != follower);
-        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
-        cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = 250_000;
+        var (leader, follower, _) = await DrainAndNarrowAsync(cluster, 250_000);
         await LoadAsync();
         var elections = cluster.Elections;
 
@@ -76,4 +65,16 @@ public sealed class DrainedSuccessorTests
             cluster.LoadAsync(() => leader, StoreName.Keys, 70_000, seconds: 300),
             cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 300));
     });
+
+    /// <summary>Narrows the line from the leader to one follower, after it has drained a third member.</summary>
+    private static async Task<(NodeMachine Leader, NodeMachine Follower, NodeMachine Drained)> DrainAndNarrowAsync(
+        LedCluster cluster, int bytesPerSecond)
+    {
+        var leader = cluster.Leader;
+        var follower = cluster.OtherThan(leader);
+        var drained = cluster.Members.First(member => member != leader && member != follower);
+        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
+        cluster.World.Network[leader.Index, follower.Index].Line.BytesPerSecond = bytesPerSecond;
+        return (leader, follower, drained);
+    }
 }

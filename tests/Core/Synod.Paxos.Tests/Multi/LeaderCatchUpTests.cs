@@ -7,6 +7,7 @@ public sealed class LeaderCatchUpTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Backlog = TimeSpan.FromSeconds(5);
+    private static readonly LinkDelay Full = new(TimeSpan.Zero, Queued: Backlog, Progress: Backlog);
 
     [Fact]
     public void A_new_leader_turns_to_a_peer_without_a_backlog()
@@ -47,11 +48,10 @@ public sealed class LeaderCatchUpTests
         var (cluster, leader, _) = Found(3);
         var lagging = (leader + 3 - placesBeforeLeader) % 3;
         var asked = (lagging + 1) % 3;
-        var full = new LinkDelay(TimeSpan.Zero, Queued: Backlog, Progress: Backlog);
         cluster.Delays = (from, _, kind) => from == asked && kind == MessageKind.Learn ? Backlog : default;
         FallBehind(cluster, leader, lagging);
 
-        cluster[lagging].SetDelay(cluster.Configuration.Voters[asked], full, full);
+        cluster[lagging].SetDelay(cluster.Configuration.Voters[asked], Full, Full);
         cluster.Run(Backlog / 5);
 
         Assert.Equal(peers, RequestsOf(cluster, lagging).Distinct().Count());
@@ -80,21 +80,23 @@ public sealed class LeaderCatchUpTests
 
     private static void AssertQuickCatchUp(ReplicaCluster cluster, int leader, int lagging, int[] narrow)
     {
-        var full = new LinkDelay(TimeSpan.Zero, Queued: Backlog, Progress: Backlog);
         cluster.Delays = (from, _, kind) => narrow.Contains(from) && kind == MessageKind.Learn ? Backlog : default;
         FallBehind(cluster, leader, lagging);
         Assert.Equal([narrow[0]], RequestsOf(cluster, lagging));
         var chosen = cluster[leader].ChosenUpTo;
+        // The backlog shows only after the election. Otherwise the replica would turn away as a follower.
+        cluster.Inject(lagging, (replica, output) => replica.Campaign(cluster.Now, output));
+        cluster.RunUntil(() => cluster[lagging].IsLeading, Deadline);
+        Assert.True(cluster[lagging].ChosenUpTo < chosen);
+
         foreach (var peer in narrow)
         {
-            cluster[lagging].SetDelay(cluster.Configuration.Voters[peer], full, full);
+            cluster[lagging].SetDelay(cluster.Configuration.Voters[peer], Full, Full);
         }
-
-        cluster.Inject(lagging, (replica, output) => replica.Campaign(cluster.Now, output));
         var time = cluster.RunUntil(() => cluster[lagging].ChosenUpTo >= chosen, Deadline);
 
+        Assert.True(cluster[lagging].IsLeading);
         Assert.InRange(time, TimeSpan.Zero, Backlog / 5);
-        cluster.RunUntil(() => cluster[lagging].IsLeading, Backlog / 5);
     }
 
     private static IEnumerable<int> RequestsOf(ReplicaCluster cluster, int replica) =>
