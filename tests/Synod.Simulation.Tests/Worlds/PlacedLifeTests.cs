@@ -26,6 +26,12 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
     public void The_content_settles_beside_the_upload_of_a_member_that_has_lost_its_power() =>
         Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(195025658029), 4).Violations);
 
+    /// <summary>The removal of a voter begins just after that voter has lost its disk.</summary>
+    [Fact]
+    [Trait("Category", "System")]
+    public void The_operator_takes_no_second_disk_before_a_removal_has_ended() =>
+        Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(72280261628), 5).Violations);
+
     [Fact]
     [Trait("Category", "System")]
     public void The_judge_finds_a_member_that_confirms_chunks_which_it_lacks()

@@ -1,10 +1,11 @@
 using Synod.Simulation.Time;
+using Synod.Simulation.WholeNodes.Operators;
 
 namespace Synod.Simulation.WholeNodes.Shares;
 
 /// <summary>
 /// Takes the status at its word. It asks any member, replaces as many disks as that member allows, and goes on as soon
-/// as the members with the new disks are ready.
+/// as the members with the new disks are ready or removed.
 /// </summary>
 internal sealed class TrustingOperator(PlacedCluster cluster, Chance chance)
 {
@@ -64,6 +65,10 @@ internal sealed class TrustingOperator(PlacedCluster cluster, Chance chance)
         }
         await cluster.Tools.UntilAsync(
             () => $"{string.Join(" or ", members)} does not become ready with a new disk",
-            () => members.TrueForAll(member => member.IsReady || !cluster.Members.Contains(member)));
+            () => members.TrueForAll(member => member.IsReady || HasLeft(member)));
     }
+
+    /// <summary>A begun removal is not enough, because the status needs seconds to notice a loss.</summary>
+    private bool HasLeft(NodeMachine member) =>
+        cluster.Tools.List is { } list && OperatorTools.EntryOf(member.Settings.Name, list) is null;
 }
