@@ -129,6 +129,10 @@ internal sealed class PlacedNodes
 
         public bool FailsListings { get; set; }
 
+        public bool LosesReports { get; set; }
+
+        public TimeSpan ReadTime { get; set; }
+
         /// <summary>Each write of its disk waits for this.</summary>
         public Task Stall { get; set; } = Task.CompletedTask;
 
@@ -165,6 +169,10 @@ internal sealed class PlacedNodes
 
         public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
         {
+            if (lane == PeerLane.Control && LosesReports)
+            {
+                return true;
+            }
             if (lane == PeerLane.Bulk)
             {
                 _cluster.OnSend(this, ChunkPacket.Read(frame.ToArray())!.Value);
@@ -178,7 +186,11 @@ internal sealed class PlacedNodes
 
         public void Refuse(NodeId peer, string reason) => Assert.Fail(reason);
 
-        public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => Task.FromResult(Disk.GetValueOrDefault(id));
+        public async Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id)
+        {
+            await (ReadTime > TimeSpan.Zero ? Node.Actor.DelayAsync(ReadTime) : Task.CompletedTask);
+            return Disk.GetValueOrDefault(id);
+        }
 
         public async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
         {
