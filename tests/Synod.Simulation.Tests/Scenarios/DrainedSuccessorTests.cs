@@ -66,6 +66,24 @@ public sealed class DrainedSuccessorTests
             cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 300));
     });
 
+    /// <summary>The operator repeats the drain right before the stop. The line is wide again, and idle.</summary>
+    [Fact]
+    public void A_drained_member_that_has_relieved_leaders_can_be_drained_again() => Run(async cluster =>
+    {
+        var (leader, follower, drained) = await DrainAndNarrowAsync(cluster, 250_000);
+        for (var second = 0; second < 120 || (second < 300 && !cluster.Leaders.Contains(drained)); second++)
+        {
+            await Task.WhenAll(
+                cluster.LoadAsync(() => leader, StoreName.Keys, 70_000, seconds: 1),
+                cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 1));
+        }
+        Assert.Contains(drained, cluster.Leaders);
+        cluster.Narrow(mbit: 0);
+        await cluster.PassAsync(10);
+
+        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(drained));
+    });
+
     /// <summary>Narrows the line from the leader to one follower, after it has drained a third member.</summary>
     private static async Task<(NodeMachine Leader, NodeMachine Follower, NodeMachine Drained)> DrainAndNarrowAsync(
         LedCluster cluster, int bytesPerSecond)
