@@ -265,6 +265,35 @@ public sealed class RemovalFromGroupTests
             await AssertGroupServesAsync(cluster);
         });
 
+    /// <summary>Until the new voters have elected a leader, a power failure brings the vote back.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_group_survives_a_power_failure_and_a_lost_disk_after_a_removal(bool isDemoted) => LedCluster.Run(
+        async cluster =>
+        {
+            var (asked, faulty, removed) = (cluster.Members[0], cluster.Members[1], cluster.Members[3]);
+            var slow = new ActorFault("journal", Number: 1) { Pause = TimeSpan.FromMilliseconds(100) };
+            cluster.Members.ForEach(member => member.ActorFault = slow);
+            if (isDemoted)
+            {
+                await cluster.Tools.DemoteAsync(removed);
+            }
+            var removal = RemovalOf(removed, asked);
+            removed.Disk.IsSuspect = true;
+            await cluster.Tools.RetryAsync("the removal fails", () => cluster.Tools.AskAsync(asked.Process!, removal));
+            removed.Stop();
+            cluster.Members.Remove(removed);
+            cluster.Members.ForEach(static member => member.ActorFault = null);
+            cluster.Members.FindAll(member => member != faulty)
+                .ForEach(static member => member.Crash(losesPower: true, TimeSpan.FromSeconds(1)));
+            ReplaceDisk(cluster, faulty);
+            await cluster.PassAsync(5);
+
+            await AssertGroupServesAsync(cluster);
+        },
+        members: 4);
+
     [Fact]
     public void A_member_answers_its_own_removal() => LedCluster.Run(
         async cluster => Assert.True(await RemoveAsync(cluster, cluster.Members[3], cluster.Members[3])),
