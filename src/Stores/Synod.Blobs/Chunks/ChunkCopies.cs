@@ -45,7 +45,7 @@ internal sealed class ChunkCopies(BlobNode node)
     public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id)
     {
         var keeps = !node.Placement.IsOn || node.Placement.Layout?.OwnersOf(id).Contains(node.Environment.Self) == true;
-        var (found, isLost) = await FetchAsync(new(keeps ? ChunkMessage.Fetch : ChunkMessage.Read, id));
+        var (found, isLost) = await FetchAsync(new(keeps ? ChunkMessage.Fetch : ChunkMessage.Read, id), Anyone);
         var content = found ?? throw new BlobException(BlobFailure.Missing, $"No reachable node has the chunk {id}.")
         {
             IsLost = isLost,
@@ -55,16 +55,21 @@ internal sealed class ChunkCopies(BlobNode node)
             await KeepAsync(id, content);
         }
         return content;
+
+        // A member whose reports are lost can still send the chunk.
+        static bool Anyone(NodeId peer) => true;
     }
 
     /// <summary>
     /// Copies a chunk from another node. The status is Missing only if all that could have it say so.
     /// </summary>
-    public async Task<ChunkStatus> RepairAsync(ChunkId id) => await FetchAsync(new(ChunkMessage.Fetch, id)) switch
-    {
-        ({ } content, _) => await KeepAsync(id, content),
-        (_, var isLost) => isLost ? ChunkStatus.Missing : ChunkStatus.Failed,
-    };
+    /// <remarks>The link to a dead member can stay open. A pass would wait for it once for each lost chunk.</remarks>
+    public async Task<ChunkStatus> RepairAsync(ChunkId id) =>
+        await FetchAsync(new(ChunkMessage.Fetch, id), node.Calls.IsPresent) switch
+        {
+            ({ } content, _) => await KeepAsync(id, content),
+            (_, var isLost) => isLost ? ChunkStatus.Missing : ChunkStatus.Failed,
+        };
 
     private async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
@@ -135,18 +140,19 @@ internal sealed class ChunkCopies(BlobNode node)
     /// <summary>
     /// A move can overtake the search: the new owner says Missing, and then the old one has deleted its copy.
     /// </summary>
-    private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(ChunkPacket request)
+    private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> FetchAsync(
+        ChunkPacket request, Func<NodeId, bool> isAwaited)
     {
         var voters = node.Members.Voters.Voters;
         if (!node.Placement.IsOn)
         {
-            return await SearchAsync(request, voters, voters);
+            return await SearchAsync(request, voters, voters, isAwaited);
         }
         var members = node.Environment.Placement!.Roll()!.Members.Select(static member => member.Id)
             .Union(node.Placement.Layout?.Holders.Select(static holder => holder.Id) ?? []);
         var owners = node.Placement.Layout?.OwnersOf(request.Id) ?? voters;
-        var first = await SearchAsync(request, owners, members);
-        return first.Content is null ? await SearchAsync(request, owners, members) : first;
+        var first = await SearchAsync(request, owners, members, isAwaited);
+        return first.Content is null ? await SearchAsync(request, owners, members, isAwaited) : first;
     }
 
     /// <summary>
@@ -154,7 +160,8 @@ internal sealed class ChunkCopies(BlobNode node)
     /// briefly. One whose answers can be in the queue of a slow link is not silent.
     /// </summary>
     private async Task<(ReadOnlyMemory<byte>? Content, bool IsLost)> SearchAsync(
-        ChunkPacket request, IReadOnlyList<NodeId> owners, IEnumerable<NodeId> couldHaveIt)
+        ChunkPacket request, IReadOnlyList<NodeId> owners, IEnumerable<NodeId> couldHaveIt,
+        Func<NodeId, bool> isAwaited)
     {
         var found = new TaskCompletionSource<ReadOnlyMemory<byte>>();
         List<(NodeId Peer, Task Answer)> asked = [];
@@ -175,8 +182,7 @@ internal sealed class ChunkCopies(BlobNode node)
                 while (!ended.IsCompleted && node.Calls.IsDelayedByLink(peer, askedAt));
             }
         }
-        // The link to a dead member can stay open. Each search for a lost chunk would then wait for its timeout.
-        var awaited = asked.Where(each => !node.Placement.IsOn || node.Calls.Reaches(each.Peer));
+        var awaited = asked.Where(each => isAwaited(each.Peer));
         await Task.WhenAny(found.Task, Task.WhenAll(awaited.Select(static each => each.Answer)));
         hasEnded = true;
         return found.Task.IsCompleted ? (await found.Task, false)
