@@ -33,8 +33,11 @@ internal sealed class GroupVotes(MemberBoard board, ChangeProgress progress, Fun
         return list.Find(member)?.Role switch
         {
             MemberRole.Voter => !RunsWithout(progress.OwnCopyOf(group), list, member),
-            MemberRole.Leaving => !hasLeader, // Until then, a power failure can bring its vote back.
             null => false,
+
+            // Until the new voters have a leader, a power failure can bring its vote back.
+            _ when !hasLeader && list.PreviousVoters?.IsVoter(member) == true => true,
+            MemberRole.Leaving => false,
             _ => list.Followed < WithoutVoteSince(member), // Under an earlier list, its promotion may have begun.
         };
     }
