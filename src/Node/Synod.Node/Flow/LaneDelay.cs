@@ -95,7 +95,7 @@ internal sealed class LaneDelay(SendWindow window)
     private TimeSpan UnmarkedWait(Instant now, TimeSpan queued)
     {
         var waitsSince = now - _pieceAt < queued ? _pieceAt : now + -queued;
-        return now - _frameAt < HoldsFor ? _frameAt - waitsSince : TimeSpan.Zero;
+        return now - _frameAt < HoldsFor ? IfLate(_frameAt - waitsSince) : TimeSpan.Zero;
     }
 
     private void ForgetIfOver(Instant now)
