@@ -29,7 +29,7 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
     /// <summary>The removal of a voter begins just after that voter has lost its disk.</summary>
     [Fact]
     [Trait("Category", "System")]
-    public void The_operator_takes_no_second_disk_before_a_removal_has_ended() =>
+    public void The_operator_takes_no_second_disk_before_the_status_can_know_of_the_first() =>
         Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(72280261628), 5).Violations);
 
     [Fact]

@@ -1,16 +1,18 @@
 using Synod.Simulation.Time;
-using Synod.Simulation.WholeNodes.Operators;
 
 namespace Synod.Simulation.WholeNodes.Shares;
 
 /// <summary>
 /// Takes the status at its word. It asks any member, replaces as many disks as that member allows, and goes on as soon
-/// as the members with the new disks are ready or removed.
+/// as the members with the new disks are ready.
 /// </summary>
 internal sealed class TrustingOperator(PlacedCluster cluster, Chance chance)
 {
     /// <summary>The status can stay low for as long as a move lasts. The operator then leaves a step out.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(6);
+
+    /// <summary>Guarantee 4. The operator waits for it if a member is being removed, and so never gets ready.</summary>
+    private static readonly TimeSpan LossShowsWithin = TimeSpan.FromSeconds(7);
 
     /// <summary>The steps in which it has replaced several disks at once.</summary>
     public int ReplacedTogether { get; private set; }
@@ -65,10 +67,10 @@ internal sealed class TrustingOperator(PlacedCluster cluster, Chance chance)
         }
         await cluster.Tools.UntilAsync(
             () => $"{string.Join(" or ", members)} does not become ready with a new disk",
-            () => members.TrueForAll(member => member.IsReady || HasLeft(member)));
+            () => members.TrueForAll(member => member.IsReady || !cluster.Members.Contains(member)));
+        if (!members.TrueForAll(cluster.Members.Contains))
+        {
+            await cluster.World.Routines.DelayAsync(LossShowsWithin);
+        }
     }
-
-    /// <summary>A begun removal is not enough, because the status needs seconds to notice a loss.</summary>
-    private bool HasLeft(NodeMachine member) =>
-        cluster.Tools.List is { } list && OperatorTools.EntryOf(member.Settings.Name, list) is null;
 }
