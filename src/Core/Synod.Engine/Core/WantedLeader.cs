@@ -30,6 +30,7 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
 
     /// <summary>A drained member counts the leaders that it has relieved, whose idle lines look sound.</summary>
     private readonly Backoff _reliefs = new(DrainedWait, factor: 8, TimeSpan.FromMinutes(10));
+    private int _drains;
     private NodeId _leader;
     private (Instant At, ulong Configuration) _leaderSeen;
     private bool _wasLeaderPreferred;
@@ -65,8 +66,9 @@ internal sealed class WantedLeader(NodeContext node, LogHost host, IProofSource 
     public void Look(Instant now)
     {
         FollowLeader(now);
-        if (!proofs.StandingOf(_self).IsDrained)
+        if (proofs.Drains is var drains && drains != _drains)
         {
+            _drains = drains;
             _reliefs.Reset();
         }
         _leaderLateness.SampleCondition(now, host.Delays.LatenessOf(_leader) >= LateAfter);

@@ -8,6 +8,9 @@ internal interface IProofSource
     /// <summary>The last verdict, however old it is; null before the first one.</summary>
     MemberVerdict? Last { get; }
 
+    /// <summary>How often this node was asked to drain. A repeated command counts too.</summary>
+    int Drains { get; }
+
     /// <summary>The default for a member that has told none.</summary>
     Standing StandingOf(NodeId member);
 

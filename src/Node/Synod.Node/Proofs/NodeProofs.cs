@@ -70,6 +70,8 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
         _loops.RepeatShort(context.Settings.HeartbeatInterval, () => _traffic.Look(this));
     }
 
+    public int Drains => _links.Standings.Drains;
+
     public Standing StandingOf(NodeId member) => _links.Standings.Of(member);
 
     public void Ask(NodeId learner = default)

@@ -69,6 +69,7 @@ internal sealed class OwnDrain(StoreContext context, HostedStores stores, NodePr
         {
             return DrainResult.Needed;
         }
+        _links.Standings.CountDrain();
         Set(isDrained: true);
         // The sentinels learn of it in this time.
         await _machine.DelayAsync(context.Settings.ElectionTimeout * 0.75, stop);

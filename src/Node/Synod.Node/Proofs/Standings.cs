@@ -9,6 +9,10 @@ internal sealed class Standings(NodeId self)
 {
     private readonly ConcurrentDictionary<NodeId, Standing> _known = new();
     private volatile bool _mayStop;
+    private int _drains;
+
+    /// <inheritdoc cref="IProofSource.Drains"/>
+    public int Drains => Volatile.Read(ref _drains);
 
     /// <inheritdoc cref="Proof.MayStop"/>
     public bool MayStop
@@ -29,6 +33,8 @@ internal sealed class Standings(NodeId self)
             _known[member] = standing;
         }
     }
+
+    public void CountDrain() => Interlocked.Increment(ref _drains);
 
     public void Forget(NodeId peer) => _known.TryRemove(peer, out _);
 }
