@@ -40,14 +40,29 @@ public class LeaseScheduleTests
 
     [Theory]
     [InlineData(0, 10)]
-    [InlineData(0.9, 10)]
-    [InlineData(1.1, 9)]
+    [InlineData(0.6, 10)]
+    [InlineData(1, 9)]
     [InlineData(10.1, 0)]
     [InlineData(100, 0)]
     public void A_late_answer_promises_only_the_remaining_whole_seconds(double age, long seconds)
     {
         Assert.Equal(seconds, Schedule.Renew(7).SecondsLeft(TimeSpan.FromSeconds(age)));
         Assert.Equal(seconds, LeaseAnswer.Granted(10).SecondsLeft(TimeSpan.FromSeconds(age)));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(60)]
+    [InlineData(3600)]
+    public void An_answer_of_any_age_holds_although_the_clock_of_the_leader_is_fast(long ttlSeconds)
+    {
+        var answer = LeaseAnswer.Granted(ttlSeconds);
+        var livesFor = answer.LeftMicroseconds / 1e6 / 1.001;
+
+        Assert.Equal(ttlSeconds, answer.SecondsLeft(TimeSpan.FromSeconds(0.5)));
+        Assert.All(
+            Enumerable.Range(0, 2000).Select(static each => TimeSpan.FromMilliseconds(each)),
+            age => Assert.True(answer.SecondsLeft(age) <= livesFor - age.TotalSeconds, $"at the age {age}"));
     }
 
     [Fact]
@@ -85,7 +100,7 @@ public class LeaseScheduleTests
             _store.Run(new Lead(Leader + change));
         }
         Schedule.Restart();
-        Assert.Equal(secondsLeft, Schedule.Find(7).SecondsLeft(TimeSpan.Zero));
+        Assert.Equal(secondsLeft, (long)Schedule.Find(7).LeftMicroseconds / 1_000_000);
     }
 
     [Fact]

@@ -33,6 +33,11 @@ public sealed class SliceWorldTests(ITestOutputHelper output)
     public void A_grant_without_a_whole_second_left_promises_nothing() =>
         Assert.Empty(new SliceWorld(808904810957).Run());
 
+    /// <summary>In this seed, the answer to a renewal is a second late, and the leader's clock is fast.</summary>
+    [Fact]
+    public void A_late_renewal_does_not_promise_the_margin_for_drift() =>
+        Assert.Empty(new SliceWorld(80284621044).Run());
+
     [Fact]
     public void One_seed_gives_one_run()
     {

@@ -24,6 +24,8 @@ public sealed class LeaseSchedule
     /// </summary>
     private const int DriftShare = 1024;
 
+    private const int UnpromisedShare = 32;
+
     /// <summary>The shortest time between two checkpoints of a lease.</summary>
     private const ulong CheckpointAfterMin = MicrosecondsPerSecond;
 
@@ -54,6 +56,13 @@ public sealed class LeaseSchedule
         var time = (ulong)ttlSeconds * MicrosecondsPerSecond;
         return time + (time / DriftShare) + MicrosecondsPerSecond;
     }
+
+    /// <summary>
+    /// The part of a remaining time that no answer promises, because the leader's clock can be fast. It leaves half a
+    /// second of the margin for the delay of the answer, so that a prompt one has the whole time to live.
+    /// </summary>
+    internal static long DriftOf(ulong left, long ttlSeconds) => (long)Math.Min(
+        left / UnpromisedShare, ((ulong)ttlSeconds * MicrosecondsPerSecond / DriftShare) + (MicrosecondsPerSecond / 2));
 
     /// <summary>Advances the clock.</summary>
     public void Advance(ulong microseconds) => Now = checked(Now + microseconds);

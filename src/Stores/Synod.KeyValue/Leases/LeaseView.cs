@@ -51,7 +51,8 @@ public readonly record struct LeaseAnswer(LeaseState State, long TtlSeconds, ulo
     public long SecondsLeft(TimeSpan age)
     {
         var left = (long)Math.Min(LeftMicroseconds, long.MaxValue) - (long)Math.Ceiling(age.TotalMicroseconds);
-        return Math.Clamp(left / LeaseSchedule.MicrosecondsPerSecond, 0, TtlSeconds);
+        var drift = LeaseSchedule.DriftOf(LeftMicroseconds, TtlSeconds);
+        return Math.Clamp((left - drift) / LeaseSchedule.MicrosecondsPerSecond, 0, TtlSeconds);
     }
 
     /// <summary>The answer for a lease that was just granted. No leader ends it earlier.</summary>
