@@ -127,6 +127,9 @@ public sealed class RegisterNode : IRegisterNode
     /// <summary>The registers of this node's acceptor. Read them between turns of the core actor.</summary>
     internal RegisterTable Table => _storage.Table;
 
+    /// <summary>The times to live of these registers.</summary>
+    internal Expiry.ExpiryClock Expiries => _storage.Expiries;
+
     /// <summary>
     /// Begins recovery. The host calls the opening's steps until it is complete, and then <see cref="Start"/>.
     /// </summary>

@@ -14,6 +14,11 @@ public sealed class RegisterWorldTests(ITestOutputHelper output)
     public void A_running_time_that_recovery_has_discarded_ages_no_key() =>
         Assert.Empty(RandomRegisterWorld.Run(RandomRegisterWorld.OptionsOf(900101)).Violations);
 
+    /// <summary>The disk is too full for the record of a raised count.</summary>
+    [Fact]
+    public void A_count_in_a_checkpoint_is_durable() =>
+        Assert.Empty(RandomRegisterWorld.Run(RandomRegisterWorld.OptionsOf(80284622796)).Violations);
+
     [Theory]
     [InlineData(3)]
     [InlineData(60)]

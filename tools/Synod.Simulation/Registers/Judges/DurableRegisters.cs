@@ -37,6 +37,12 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
     {
         _ofProcess = default;
         DurableRecords.Follow(machine.Medium, machine.Identity, Take);
+
+        // A checkpoint can have a raised count that the journal lacks. The node has had no turn yet.
+        foreach (var recovered in machine.Process!.Node!.Expiries.Entries)
+        {
+            CountFrom(recovered.Stamp, (ulong)(recovered.Since - default(Instant)).TotalMilliseconds);
+        }
     }
 
     private void Take(RecordHeader header, ReadOnlyMemory<byte> payload)
@@ -128,12 +134,17 @@ internal sealed class DurableRegisters(RegisterMachine machine, AcceptanceJudge 
 
     private void TakeCount(StoredProposal proposal, ulong since)
     {
-        var position = AgeRuns.PositionOf(proposal.Head.ExpiryStamp);
-        _countedSince[position] = Math.Min(since, _countedSince.GetValueOrDefault(position, since));
+        CountFrom(proposal.Head.ExpiryStamp, since);
         if (machine.Process is { IsRunning: true })
         {
             judge.Counted(machine, proposal, TimeSpan.FromMilliseconds((long)_ofProcess.RunningTime - (long)since));
         }
+    }
+
+    private void CountFrom(ulong stamp, ulong since)
+    {
+        var position = AgeRuns.PositionOf(stamp);
+        _countedSince[position] = Math.Min(since, _countedSince.GetValueOrDefault(position, since));
     }
 
     private static int NumbersOf(byte kind) => kind switch
