@@ -51,7 +51,8 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
         _members[from] = _members.GetValueOrDefault(from) with { Note = note, Silent = TimeSpan.Zero };
         foreach (var (member, time) in note.Silences)
         {
-            if (_members.GetValueOrDefault(member) is { Note: null, Silent.Ticks: > 0 } seen && seen.Silent < time)
+            var seen = _members.GetValueOrDefault(member);
+            if (IsUnheard(member) && seen.Silent < time)
             {
                 _members[member] = seen with { Silent = time, Behind = time > seen.Behind ? time : seen.Behind };
             }
@@ -111,6 +112,11 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
                     && list.PreviousVoters?.IsVoter(options.Self) != true
                 : Autopilot.HasTransferredVotes(view))));
     }
+
+    /// <summary>A node without a leader has counted nothing yet, and its informant may restart before that.</summary>
+    private bool IsUnheard(NodeId member) => _members.TryGetValue(member, out var seen)
+        ? seen is { Note: null, Silent.Ticks: > 0 }
+        : board.List?.Find(member) is not null;
 
     /// <summary>
     /// A voter stops with its vote only if all others have agreed while none of them was stopping. Otherwise two could

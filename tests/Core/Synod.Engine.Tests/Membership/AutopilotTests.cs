@@ -141,9 +141,21 @@ public sealed class AutopilotTests
 
         Assert.Equal(next, RolesOf(Autopilot.Next(view with { Presence = young.Presence })));
 
-        PresenceTracker TrackerOf(uint self) => new(
-            new NodeOptions { Self = new NodeId(self), ClusterId = 1, Identity = new(self), Members = [] }, new(),
-            new MemberBoard(static () => { }), wire);
+        PresenceTracker TrackerOf(uint self) => NewTracker(self, view.List, wire);
+    }
+
+    [Theory]
+    [InlineData("V V V L?", 60)]
+    [InlineData("V V V", 0)]
+    public void A_node_without_a_leader_takes_over_the_silence_of_a_listed_member(string members, int seconds)
+    {
+        var young = NewTracker(1, ViewOf(members).List, new ScriptedPeers());
+        var silent = new NodeId(4);
+        var note = new MemberNote("", "", IsStopping: false) { Silences = [(silent, TimeSpan.FromMinutes(1))] };
+
+        young.Take(new NodeId(2), note);
+
+        Assert.Equal(seconds, young.Presence.Members.GetValueOrDefault(silent).Behind.TotalSeconds);
     }
 
     [Fact]
@@ -199,4 +211,8 @@ public sealed class AutopilotTests
         };
         return new MemberPresence(note, absence, absence);
     }
+
+    private static PresenceTracker NewTracker(uint self, MemberList list, ScriptedPeers wire) => new(
+        new NodeOptions { Self = new NodeId(self), ClusterId = 1, Identity = new(self), Members = [] }, new(),
+        new MemberBoard(static () => { }) { List = list }, wire);
 }
