@@ -4,6 +4,7 @@ using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
+using Synod.Registers.Requests;
 
 namespace Synod.Registers.Changes;
 
@@ -23,7 +24,7 @@ internal sealed class ChangeRounds
     private readonly WholeValues _wholeValues;
     private readonly Action<KeyProposer> _continue;
 
-    public ChangeRounds(RegisterContext context, ChangeApplication application)
+    public ChangeRounds(RegisterContext context, ChangeApplication application, Action<ReadRequest, ulong> readAgain)
     {
         var endings = new ChangeEndings(context, application);
         _context = context;
@@ -31,7 +32,7 @@ internal sealed class ChangeRounds
         _table = new RoundTable(context);
         _forwarding = new ChangeForwarding(context, application, endings);
         _kinds = new RoundKinds(context, application);
-        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds);
+        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds, readAgain);
         _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, endings, _kinds);
         _wholeValues = new WholeValues(context, _table);
         _continue = _timeouts.Continue;
@@ -159,7 +160,7 @@ internal sealed class ChangeRounds
     {
         while (_table.Attempts.Count > 0)
         {
-            _timeouts.GiveUp(_table.Attempts.Active[0], Requests.RegisterFailure.NotServing);
+            _timeouts.GiveUp(_table.Attempts.Active[0], RegisterFailure.NotServing);
         }
     }
 

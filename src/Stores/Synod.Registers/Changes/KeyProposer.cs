@@ -66,6 +66,9 @@ internal sealed class KeyProposer(
     /// <summary>Whether only repairs wait.</summary>
     public bool IsRepair => _pending.TrueForAll(static change => change.IsRepair);
 
+    /// <summary>Whether only reads wait that need no round of this node.</summary>
+    public bool MayReadAgain => _pending.TrueForAll(static change => change.MayReadAgain);
+
     public RepairPromises Repair { get; } = new(configuration);
 
     /// <summary>What it waits for.</summary>

@@ -3,6 +3,7 @@ using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
+using Synod.Registers.Requests;
 
 namespace Synod.Registers.Changes;
 
@@ -12,7 +13,7 @@ namespace Synod.Registers.Changes;
 /// </summary>
 internal sealed class RoundPhases(
     RegisterContext context, RoundTable table, ChangeApplication application, ChangeForwarding forwarding,
-    ChangeEndings endings, RoundKinds kinds)
+    ChangeEndings endings, RoundKinds kinds, Action<ReadRequest, ulong> readAgain)
 {
     private readonly record struct OwnReply(ulong After, ulong Ticket, Reply Reply);
 
@@ -65,10 +66,30 @@ internal sealed class RoundPhases(
             key.HasYielded = true;
             table.Wait(key, context.PeerRounds.RestOf(context.Now, key.Hash));
         }
+        else if (key.WasRefused && state.Promised > key.Proposer.Ballot && key.MayReadAgain)
+        {
+            ReturnReads(key);
+        }
         else
         {
             key.HasYielded = false;
             BeginOwnRound(key, persistedUpTo);
+        }
+    }
+
+    /// <summary>
+    /// Another node has begun a round since the refused one, and it serves the readers of all nodes. If each insisted
+    /// on its own, they would outbid each other, and their incomplete rounds would make further readers write back.
+    /// </summary>
+    private void ReturnReads(KeyProposer key)
+    {
+        var reads = key.Pending.ToArray();
+        var hash = key.Hash;
+        table.Release(key);
+        foreach (var read in reads)
+        {
+            read.Request!.Deadline = read.Deadline;
+            readAgain((ReadRequest)read.Request, hash);
         }
     }
 

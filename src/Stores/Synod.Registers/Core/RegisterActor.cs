@@ -49,7 +49,7 @@ internal sealed class RegisterActor
             context.Options, context.Members, function, context.Expiries, context.Ballots, context.Memory,
             new WaitingNodes(context.Self, context.Peers), context.Horizons, context.Watches);
         context.Horizons.KeepOnly(context.Configuration);
-        _rounds = new ChangeRounds(context, application);
+        _rounds = new ChangeRounds(context, application, ReadAgain);
         _reads = new ReadExchange(context, application, _rounds);
         _scans = new ScanExchange(context, _reads);
         _removal = new TombstoneRemoval(context, _rounds);
@@ -208,6 +208,8 @@ internal sealed class RegisterActor
         _reads.Stop();
         _rounds.Stop();
     }
+
+    private void ReadAgain(ReadRequest read, ulong hash) => _reads.Add(read, hash);
 
     /// <summary>
     /// Proposes the removal of registers that have expired. The preferred node of a key does so first. The other nodes

@@ -40,4 +40,7 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
 
     /// <summary>When the request times out.</summary>
     public Instant Deadline { get; set; }
+
+    /// <summary>The version in this node's acceptor when the read began.</summary>
+    public ulong FirstVersion { get; set; }
 }

@@ -146,6 +146,10 @@ internal sealed class ReadExchange
         // An acceptor that has changed since the last try gets the patches, so it will have the next value too.
         read.LacksValue = read.LacksValue && _context.Acceptor.AcceptedOf(key) == read.Known.AcceptedBallot;
         read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Report(key, read.Known));
+        if (read.Tries == 1)
+        {
+            read.FirstVersion = VersionOf(read.Known);
+        }
         if (!isUnanswered) // Otherwise the reports stay, because not every voter is asked again now.
         {
             read.Reader.Begin();
@@ -224,7 +228,7 @@ internal sealed class ReadExchange
             || _context.MayBeDead(read.Reader.ValueBallot)))
         {
             // The client may see the register as empty only after its removal is chosen.
-            WriteBack(read);
+            WriteBack(read, mayReadAgain: false);
             return;
         }
         var request = read.Request;
@@ -248,6 +252,9 @@ internal sealed class ReadExchange
     private static ulong StampOf(Value? value) =>
         value is { } present && ContentHead.TryRead(present.Span, out var head) ? head.ExpiryStamp : 0;
 
+    private static ulong VersionOf(in Report report) =>
+        report.AcceptedValue is { } present && ContentHead.TryRead(present.Span, out var head) ? head.Version : 0;
+
     private void Continue(ReadAttempt read)
     {
         if (_context.IsOver(read.Deadline))
@@ -256,7 +263,8 @@ internal sealed class ReadExchange
         }
         else if (read.Reader.HasQuorum && read.Tries >= TriesMax)
         {
-            WriteBack(read);
+            // Beside a writer, further reports would prove nothing either.
+            WriteBack(read, mayReadAgain: VersionOf(read.Known) == read.FirstVersion);
         }
         else if (!read.Reader.HasQuorum && read.Repetitions.AnswerDue(_context) is var due && due > _context.Now)
         {
@@ -268,12 +276,13 @@ internal sealed class ReadExchange
         }
     }
 
-    private void WriteBack(ReadAttempt read)
+    private void WriteBack(ReadAttempt read, bool mayReadAgain)
     {
         _context.Counters.ReadsWrittenBack++;
         _rounds.Add(read.Request.Key, read.Hash, new PendingChange
         {
             Request = read.Request,
+            MayReadAgain = mayReadAgain,
             Deadline = read.Deadline,
         });
         Release(read);
