@@ -55,6 +55,33 @@ public sealed class WriteBackTests
         }
     }
 
+    /// <summary>Each round of the writer has a new ballot, also if its change leaves the version as it is.</summary>
+    [Theory]
+    [InlineData("set b")]
+    [InlineData("get")]
+    public void A_read_ends_beside_changes_that_write_nothing(string text)
+    {
+        int[] distances = [0, 15, 60, 0, 0, 0];
+        var cluster = new TestCluster(5);
+        cluster.Change(1, "key", "set a");
+        cluster.Pass(20);
+        cluster.Kill(5);
+        var delay = 0;
+        cluster.Network.Passes = (from, to, _) =>
+        {
+            delay = DelayOf(from, to);
+            return true;
+        };
+        cluster.Network.Delay = () => delay;
+        cluster.Network.Measured = (from, to) =>
+            default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds((2 * DelayOf(from, to)) + 1) };
+        var change = cluster.Begin(1, "key", text);
+
+        KeepReading(cluster, [4], () => change = change.HasEnded ? cluster.Begin(1, "key", text) : change);
+
+        int DelayOf(NodeId from, NodeId to) => distances[from.Number] + distances[to.Number];
+    }
+
     private static void KeepReading(TestCluster cluster, int[] readers, Action eachStep)
     {
         var reads = new Dictionary<int, TestRead>();
