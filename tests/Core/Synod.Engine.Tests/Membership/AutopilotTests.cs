@@ -158,6 +158,26 @@ public sealed class AutopilotTests
         Assert.Equal(seconds, young.Presence.Members.GetValueOrDefault(silent).Behind.TotalSeconds);
     }
 
+    /// <summary>Only the line between 2 and 5 is cut. After the restart of 1, its link to 2 comes up first.</summary>
+    [Fact]
+    public void A_voter_that_is_heard_before_the_first_leader_does_not_inherit_a_silence()
+    {
+        var (view, now, live) = (ViewOf("V V V V V?"), new Instant(1), new NodeId(5));
+        var (young, note) = (NewTracker(1, view.List, new ScriptedPeers()), new MemberNote("", "", IsStopping: false));
+        young.Turn(now);
+        young.LinkUp(new NodeId(2));
+        young.Take(new NodeId(2), note with { Silences = [(live, TimeSpan.FromMinutes(1))] });
+        foreach (var peer in view.List.Voters.Voters.Skip(2))
+        {
+            young.LinkUp(peer);
+            young.Take(peer, note);
+        }
+
+        young.Count(now, view); // The voter lags in the first view.
+
+        Assert.Null(RolesOf(Autopilot.Next(view with { Presence = young.Presence })));
+    }
+
     [Fact]
     public void A_former_voter_of_registers_is_removed()
     {
