@@ -54,6 +54,7 @@ public class LeaseScheduleTests
     [InlineData(2)]
     [InlineData(60)]
     [InlineData(3600)]
+    [InlineData(86_400)]
     public void An_answer_of_any_age_holds_although_the_clock_of_the_leader_is_fast(long ttlSeconds)
     {
         var answer = LeaseAnswer.Granted(ttlSeconds);
