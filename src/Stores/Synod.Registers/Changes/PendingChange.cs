@@ -49,7 +49,7 @@ internal struct PendingChange
     /// <summary>The request; null for a forwarded change, and for a round that only makes all acceptors equal.</summary>
     public RegisterRequest? Request;
 
-    /// <summary>Whether it is a read of an unchanging value, which the round of any node would serve.</summary>
+    /// <summary>Whether it is a read that has met no writer, so that the round of any node would serve it.</summary>
     public bool MayReadAgain;
 
     /// <summary>The bytes of the change.</summary>

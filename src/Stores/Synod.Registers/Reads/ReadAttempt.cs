@@ -41,6 +41,9 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
     /// <summary>When the request times out.</summary>
     public Instant Deadline { get; set; }
 
-    /// <summary>The version in this node's acceptor when the read began.</summary>
-    public ulong FirstVersion { get; set; }
+    /// <summary>The ballot of <see cref="Known"/> in the first try.</summary>
+    public Ballot FirstBallot { get; set; }
+
+    /// <summary>Whether a node has proposed again since then. A reader needs only one round.</summary>
+    public bool MeetsWriter => Known.AcceptedBallot != FirstBallot && Known.AcceptedBallot.Node == FirstBallot.Node;
 }

@@ -148,7 +148,7 @@ internal sealed class ReadExchange
         read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Report(key, read.Known));
         if (read.Tries == 1)
         {
-            read.FirstVersion = VersionOf(read.Known);
+            read.FirstBallot = read.Known.AcceptedBallot;
         }
         if (!isUnanswered) // Otherwise the reports stay, because not every voter is asked again now.
         {
@@ -252,9 +252,6 @@ internal sealed class ReadExchange
     private static ulong StampOf(Value? value) =>
         value is { } present && ContentHead.TryRead(present.Span, out var head) ? head.ExpiryStamp : 0;
 
-    private static ulong VersionOf(in Report report) =>
-        report.AcceptedValue is { } present && ContentHead.TryRead(present.Span, out var head) ? head.Version : 0;
-
     private void Continue(ReadAttempt read)
     {
         if (_context.IsOver(read.Deadline))
@@ -264,7 +261,7 @@ internal sealed class ReadExchange
         else if (read.Reader.HasQuorum && read.Tries >= TriesMax)
         {
             // Beside a writer, further reports would prove nothing either.
-            WriteBack(read, mayReadAgain: VersionOf(read.Known) == read.FirstVersion);
+            WriteBack(read, mayReadAgain: !read.MeetsWriter);
         }
         else if (!read.Reader.HasQuorum && read.Repetitions.AnswerDue(_context) is var due && due > _context.Now)
         {

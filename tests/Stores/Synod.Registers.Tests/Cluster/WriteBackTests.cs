@@ -77,7 +77,13 @@ public sealed class WriteBackTests
             default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds((2 * DelayOf(from, to)) + 1) };
         var change = cluster.Begin(1, "key", text);
 
-        KeepReading(cluster, [4], () => change = change.HasEnded ? cluster.Begin(1, "key", text) : change);
+        KeepReading(cluster, [4], () =>
+        {
+            if (change.HasEnded)
+            {
+                change = cluster.Begin(1, "key", text);
+            }
+        });
 
         int DelayOf(NodeId from, NodeId to) => distances[from.Number] + distances[to.Number];
     }
