@@ -44,17 +44,27 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
 
     /// <summary>
     /// A member that was gone before this node came is as silent as the others say, and has been behind for as long.
-    /// Otherwise it would keep its vote and its place while the other instances restart or are replaced quickly.
+    /// Otherwise it would keep its vote and its place while the other instances restart or are replaced quickly. Its
+    /// own note refutes that, because only its line to those others may have been cut.
     /// </summary>
     public void Take(NodeId from, MemberNote note)
     {
-        _members[from] = _members.GetValueOrDefault(from) with { Note = note, Silent = TimeSpan.Zero };
+        var sender = _members.GetValueOrDefault(from);
+        _members[from] = sender with
+        {
+            Note = note,
+            Silent = TimeSpan.Zero,
+            Behind = sender.Behind - sender.Inherited,
+            Inherited = TimeSpan.Zero,
+        };
         foreach (var (member, time) in note.Silences)
         {
             var seen = _members.GetValueOrDefault(member);
             if (IsUnheard(member) && seen.Silent < time)
             {
-                _members[member] = seen with { Silent = time, Behind = time > seen.Behind ? time : seen.Behind };
+                var more = time > seen.Behind ? time - seen.Behind : TimeSpan.Zero;
+                _members[member] =
+                    seen with { Silent = time, Behind = seen.Behind + more, Inherited = seen.Inherited + more };
             }
         }
         board.Pausing = [.. _members.Where(static each => each.Value.KeepsVote).Select(static each => each.Key)];
@@ -152,10 +162,11 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
             // A distant learner seems to lag after each change of members. These moments must not add up.
             var hasNewGrace = member.Role == MemberRole.Learner && view.List.Number != _countedUnder
                 && seen.Behind < options.Replica.ElectionTimeout;
-            var isThere = member.IsVoter ? keepsUp : view.IsReady(member);
+            var isThere = hasNewGrace || (member.IsVoter ? keepsUp : view.IsReady(member));
             _members[member.Id] = seen with
             {
-                Behind = isThere || hasNewGrace ? TimeSpan.Zero : seen.Behind + elapsed,
+                Behind = isThere ? TimeSpan.Zero : seen.Behind + elapsed,
+                Inherited = isThere ? TimeSpan.Zero : seen.Inherited,
                 Silent = keepsUp ? TimeSpan.Zero : seen.Silent + elapsed,
                 Stranded = stranded,
             };

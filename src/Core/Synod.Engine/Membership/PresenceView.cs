@@ -11,6 +11,9 @@ internal readonly record struct MemberPresence(MemberNote? Note, TimeSpan Behind
     /// <summary>For how long it has run as a leaving member that is not stopping, under the present list.</summary>
     public TimeSpan Stranded { get; init; }
 
+    /// <summary>The part of <see cref="Behind"/> that only other members have seen.</summary>
+    public TimeSpan Inherited { get; init; }
+
     public bool IsStopping => Note is { IsStopping: true };
 
     public bool KeepsVote => Note is { KeepsVote: true };
