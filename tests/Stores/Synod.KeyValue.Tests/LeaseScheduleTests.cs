@@ -55,10 +55,13 @@ public class LeaseScheduleTests
     [InlineData(60)]
     [InlineData(3600)]
     [InlineData(86_400)]
+    [InlineData(365 * 86_400)]
     public void An_answer_of_any_age_holds_although_the_clock_of_the_leader_is_fast(long ttlSeconds)
     {
         var answer = LeaseAnswer.Granted(ttlSeconds);
-        var livesFor = answer.LeftMicroseconds / 1e6 / 1.001;
+        var clock = new LeaseClock();
+        var countedPerSecond = Enumerable.Range(0, 1000).Sum(_ => (long)clock.Pass(TimeSpan.FromMicroseconds(1001)));
+        var livesFor = answer.LeftMicroseconds / (double)countedPerSecond;
 
         Assert.Equal(ttlSeconds, answer.SecondsLeft(TimeSpan.FromSeconds(0.5)));
         Assert.All(

@@ -24,6 +24,7 @@ internal sealed class LeaseKeeper(IServiceHost host)
     private readonly SilenceClock _clock = new(host);
     private readonly List<long> _ended = [];
     private readonly List<LeaseTimeLeft> _checkpoints = [];
+    private readonly LeaseClock _leaseClock = new();
     private (Ballot Leader, bool HasInherited) _term;
     private TurnSilence _turn;
     private Ballot _proposedFor;
@@ -32,8 +33,8 @@ internal sealed class LeaseKeeper(IServiceHost host)
     private int _openCommands;
 
     /// <summary>See <see cref="SilenceClock.Advance"/>.</summary>
-    public void Advance(Instant now, OrderedStore store) => store.LeaseSchedule.Advance(
-        (ulong)(_turn.Advance(_clock, now, store.LeaseLeader).Ticks / TimeSpan.TicksPerMicrosecond));
+    public void Advance(Instant now, OrderedStore store) =>
+        store.LeaseSchedule.Advance(_leaseClock.Pass(_turn.Advance(_clock, now, store.LeaseLeader)));
 
     /// <summary>Runs one turn.</summary>
     /// <returns>When the next turn is due.</returns>

@@ -20,7 +20,8 @@ public sealed class LeaseSchedule
     internal const long MicrosecondsPerSecond = 1_000_000;
 
     /// <summary>
-    /// The margin is one second plus the time to live divided by this. That is far more than the drift of clocks.
+    /// The margin is one second plus the time to live divided by this. With the <see cref="LeaseClock"/>, that
+    /// covers the drift of clocks.
     /// </summary>
     private const int DriftShare = 1024;
 
