@@ -14,7 +14,7 @@ public sealed class LongApplyTurnTests
 {
     private const long TtlSeconds = 5;
     private static readonly TimeSpan TurnTakes = TimeSpan.FromSeconds(0.9);
-    private static readonly TimeSpan AnswerTakes = TimeSpan.FromSeconds(0.9);
+    private static readonly TimeSpan AnswerTakes = TimeSpan.FromSeconds(0.8);
 
     private readonly WholeNode _world = new();
 
