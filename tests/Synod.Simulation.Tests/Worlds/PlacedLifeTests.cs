@@ -34,6 +34,11 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "System")]
+    public void A_request_that_outlasts_an_episode_with_accidents_may_fail() =>
+        Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(801368450011), 4).Violations);
+
+    [Fact]
+    [Trait("Category", "System")]
     public void The_judge_finds_a_member_that_confirms_chunks_which_it_lacks()
     {
         var life = new PlacedLife(seed: 5, size: 8);

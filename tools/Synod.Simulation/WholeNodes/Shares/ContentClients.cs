@@ -24,11 +24,22 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     private int _lastFixedKey = Clients * KeysPerClient;
     private int _busy;
 
+    /// <summary>A request can begin before a period with accidents, and end after it.</summary>
+    private int _periodsWithFailures;
+
     /// <summary>Whether the clients begin no further request.</summary>
     public bool Rest { get; set; }
 
     /// <summary>Whether a request may fail although its member runs, and stays in the cluster.</summary>
-    public bool MayFail { get; set; } = true;
+    public bool MayFail
+    {
+        get;
+        set
+        {
+            field = value;
+            _periodsWithFailures += value ? 1 : 0;
+        }
+    } = true;
 
     public bool AreIdle => _busy == 0;
 
@@ -141,7 +152,8 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
         {
             return false;
         }
-        var (mayFail, running) = (MayFail, request(node));
+        var (couldFail, periods) = (MayFail, _periodsWithFailures);
+        var running = request(node);
         if (await Task.WhenAny(running, store.Process.Ended) != running)
         {
             return false;
@@ -153,7 +165,8 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
         }
         catch (BlobException e)
         {
-            if (!mayFail && !MayFail && members.Contains(member) && member.Reachable == store.Process)
+            var isCalm = !couldFail && periods == _periodsWithFailures;
+            if (isCalm && members.Contains(member) && member.Reachable == store.Process)
             {
                 world.Verdicts.Add("errors", $"a request fails at {member}: {e.Failure}: {e.Message}");
             }
