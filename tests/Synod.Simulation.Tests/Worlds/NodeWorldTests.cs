@@ -44,6 +44,11 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     public void Instances_that_come_and_go_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.Discovery, output);
 
     [Fact]
+    [Trait("Category", "System")]
+    public void One_failed_proof_of_a_new_instance_does_not_leave_two_voters() =>
+        Assert.Empty(NodeWorlds.RunDiscovery(new SeedRun(246032012670)).Violations);
+
+    [Fact]
     [Trait("Category", "Long")]
     public void A_slow_life_with_files_of_values_shows_nothing_wrong() =>
         Nodes_with_files_of_values_show_nothing_wrong(21);

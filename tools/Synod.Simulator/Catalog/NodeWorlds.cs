@@ -64,7 +64,7 @@ internal static class NodeWorlds
         ]);
     }
 
-    private static SeedResult RunDiscovery(SeedRun run)
+    public static SeedResult RunDiscovery(SeedRun run)
     {
         var world = new NodeWorld(run.Seed, hasPlatform: true);
         run.Follow(world.Scheduler);

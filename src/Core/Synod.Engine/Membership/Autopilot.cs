@@ -1,3 +1,4 @@
+using Synod.Engine.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Engine.Membership;
@@ -15,6 +16,11 @@ internal static class Autopilot
 
     /// <summary>In a list that is nearly full, absent learners make room for new instances early.</summary>
     private const int MembersForPatienceMax = Configuration.MembersMax * 3 / 4;
+
+    /// <summary>
+    /// A few lost frames can fail a proof, so a learner gets two more. A stopping voter gives up after ten seconds.
+    /// </summary>
+    private static readonly TimeSpan ProofGrace = Proof.StepTimeMax * 2.5;
 
     /// <summary>The next list, or null if nothing is to be done.</summary>
     public static MemberList? Next(MembershipView view)
@@ -157,7 +163,8 @@ internal static class Autopilot
     /// <summary>The learners that stay, and are ready or were a moment ago, as after each change of members.</summary>
     private static IEnumerable<MemberEntry> Successors(MembershipView view, PresenceView seen) =>
         view.List.Members.Where(m => m.Role == MemberRole.Learner && seen[m].Note is { IsStopping: false }
-            && (view.IsReady(m) || seen[m].Behind < seen.Grace));
+            && (view.IsReady(m) || seen[m].Behind < seen.Grace
+                || (seen[m].Behind < ProofGrace && view.WithoutVerdict().IsReady(m))));
 
     private static bool InAllGroups(MembershipView view, Func<MembershipView, bool> holds) =>
         view.Groups.OfType<MembershipView>().Count(holds) >= view.Stores.Stores.Count(static store => store.HasLog);

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
+using Synod.Engine.Proofs;
 using Synod.Engine.Tests.Lifecycle;
 using Synod.Paxos;
 
@@ -40,6 +41,25 @@ public sealed class AutopilotTests
     [InlineData("V V! Vk?", "V V L")]
     public void The_leader_takes_one_safe_step(string cluster, string? next) =>
         Assert.Equal(next, RolesOf(Autopilot.Next(ViewOf(cluster))));
+
+    [Theory]
+    [InlineData(4.9, true, null)]
+    [InlineData(5, true, "V V L L")]
+    [InlineData(1, false, "V V L L")]
+    public void A_stopping_voter_waits_for_further_proofs_of_its_successor(double seconds, bool keepsUp, string? next)
+    {
+        var (view, learner) = (ViewOf("V V V! L"), new NodeId(4));
+        var seen = view.Presence!.Members.ToDictionary();
+        seen[learner] = seen[learner] with { Behind = TimeSpan.FromSeconds(seconds) };
+        view = view with
+        {
+            KeepingUp = [.. view.KeepingUp.Where(member => keepsUp || member != learner)],
+            Verdict = new MemberVerdict([learner], [StoreName.Keys], [new Proof(learner, [], [])]),
+            Presence = view.Presence with { Members = seen },
+        };
+
+        Assert.Equal(next, RolesOf(Autopilot.Next(view)));
+    }
 
     [Theory]
     [InlineData("V V V", true)]
