@@ -112,6 +112,35 @@ public sealed class InstanceTests
             Assert.False(tools.List!.Members.Single(static member => member.Name == "learner").IsVoter);
         });
 
+    /// <summary>Each new leader, and each further learner, begins with a proof and a grace of its own.</summary>
+    [Theory]
+    [InlineData(3, 1, 1, 2)] // The leader loses its vote first.
+    [InlineData(1, 3, 0)]
+    public void Stopping_voters_lose_their_votes_in_time_although_all_proofs_fail(
+        ulong seed, int learners, params int[] stops) =>
+        Run(seed, [], discovers: true, script: async (world, tools) =>
+        {
+            var voters = tools.Members.ToList();
+            for (var number = 0; number < learners; number++)
+            {
+                var learner = tools.FreeMachine;
+                learner.Settings = new CommandLine($"learner{number}", []) { Discovery = voters[0].Settings.Discovery };
+                tools.Members.Add(learner);
+                learner.Start();
+                await tools.ReadyAsync(learner);
+            }
+            foreach (var learner in tools.Members[3..])
+            {
+                voters.ForEach(voter => world.Network[voter.Index, learner.Index].LostLane = PeerLane.Bulk);
+            }
+            var stopping = stops.Select(each => voters[each].Process!).ToList();
+
+            await Task.WhenAll(stops.Select(each => voters[each].TerminateAsync()));
+
+            Assert.All(stopping, static each => Assert.Equal(0, each.CountOf(nameof(DiscoveryLog.VoteNotTransferred))));
+            Assert.Equal(voters.Count - stops.Length, tools.List!.Voters.Voters.Count);
+        });
+
     [Fact]
     public void The_status_allows_no_failure_until_an_instance_that_gave_way_to_another_zone_is_back() =>
         Run(1, [.. NodeWorld.OtherStores], discovers: true, script: static async (world, tools) =>

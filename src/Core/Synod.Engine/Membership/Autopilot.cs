@@ -110,7 +110,7 @@ internal static class Autopilot
         var loser = present[false].Any()
             ? present[false].FirstOrDefault(m => IsGone(view, seen, m)
                 && (CanDropAbsent(view, seen) || voters.Exists(other => seen[other].IsStopping)))
-            : voters.Count <= seen.Options.Voters && Successors(view, seen).Any() ? null
+            : voters.Count <= seen.Options.Voters && AwaitsSuccessor(view, seen) ? null
             : voters.Exists(m => !seen[m].IsStopping) && voters.Find(m => seen[m].IsStopping) is { } stopping ? stopping
             : voters.Count > seen.Options.Voters && IsCalm(view, seen)
                 ? voters.OrderByDescending(m => voters.Count(other => seen[other].Zone == seen[m].Zone))
@@ -163,8 +163,14 @@ internal static class Autopilot
     /// <summary>The learners that stay, and are ready or were a moment ago, as after each change of members.</summary>
     private static IEnumerable<MemberEntry> Successors(MembershipView view, PresenceView seen) =>
         view.List.Members.Where(m => m.Role == MemberRole.Learner && seen[m].Note is { IsStopping: false }
-            && (view.IsReady(m) || seen[m].Behind < seen.Grace
-                || (seen[m].Behind < ProofGrace && view.WithoutVerdict().IsReady(m))));
+            && (view.IsReady(m) || seen[m].Behind < seen.Grace));
+
+    /// <summary>
+    /// The wait for a learner that lacks only its proof counts from the first stop. Otherwise each new leader and each
+    /// further learner would prolong it.
+    /// </summary>
+    private static bool AwaitsSuccessor(MembershipView view, PresenceView seen) => Successors(view, seen).Any()
+        || (VotersOf(view).All(m => seen[m].Stopping < ProofGrace) && Successors(view.WithoutVerdict(), seen).Any());
 
     private static bool InAllGroups(MembershipView view, Func<MembershipView, bool> holds) =>
         view.Groups.OfType<MembershipView>().Count(holds) >= view.Stores.Stores.Count(static store => store.HasLog);

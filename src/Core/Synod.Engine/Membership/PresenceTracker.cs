@@ -169,6 +169,7 @@ internal sealed class PresenceTracker(NodeOptions options, AutopilotOptions auto
                 Inherited = isThere ? TimeSpan.Zero : seen.Inherited,
                 Silent = keepsUp ? TimeSpan.Zero : seen.Silent + elapsed,
                 Stranded = stranded,
+                Stopping = seen.IsStopping ? seen.Stopping + elapsed : TimeSpan.Zero,
             };
         }
         _countedUnder = view.List.Number;

@@ -14,6 +14,9 @@ internal readonly record struct MemberPresence(MemberNote? Note, TimeSpan Behind
     /// <summary>The part of <see cref="Behind"/> that only other members have seen.</summary>
     public TimeSpan Inherited { get; init; }
 
+    /// <summary>For how long its notes have said that it stops.</summary>
+    public TimeSpan Stopping { get; init; }
+
     public bool IsStopping => Note is { IsStopping: true };
 
     public bool KeepsVote => Note is { KeepsVote: true };

@@ -48,9 +48,10 @@ public sealed class AutopilotTests
     [InlineData(1, false, "V V L L")]
     public void A_stopping_voter_waits_for_further_proofs_of_its_successor(double seconds, bool keepsUp, string? next)
     {
-        var (view, learner) = (ViewOf("V V V! L"), new NodeId(4));
+        var (view, voter, learner) = (ViewOf("V V V! L"), new NodeId(3), new NodeId(4));
         var seen = view.Presence!.Members.ToDictionary();
-        seen[learner] = seen[learner] with { Behind = TimeSpan.FromSeconds(seconds) };
+        seen[voter] = seen[voter] with { Stopping = TimeSpan.FromSeconds(seconds) };
+        seen[learner] = seen[learner] with { Behind = TimeSpan.FromSeconds(2) };
         view = view with
         {
             KeepingUp = [.. view.KeepingUp.Where(member => keepsUp || member != learner)],
