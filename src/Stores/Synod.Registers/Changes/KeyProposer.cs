@@ -40,6 +40,12 @@ internal enum Stage : byte
 internal sealed class KeyProposer(
     Configuration configuration, RegisterOptions options, ExpiryClock expiries) : Attempt, IKeyEntry<KeyProposer>
 {
+    private const ulong LeadMin = 64;
+    private const ulong LeadGrowth = 4;
+
+    /// <summary>With a longer lead, most promises would wait for a sync of the mark.</summary>
+    private const ulong LeadMax = BallotCounter.RoundsPerMark / 4;
+
     private readonly List<PendingChange> _pending = [];
 
     /// <inheritdoc/>
@@ -56,6 +62,12 @@ internal sealed class KeyProposer(
 
     /// <summary>The random wait after refusals.</summary>
     public Backoff Backoff { get; } = new(options.BackoffMin, options.BackoffMax);
+
+    /// <summary>
+    /// The rounds that the next ballot skips. A busy rival uses further rounds while a Prepare is on its way, so the
+    /// lead grows with each refusal.
+    /// </summary>
+    public ulong Lead { get; private set; }
 
     /// <summary>The ages of the register's time to live.</summary>
     public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);
@@ -130,8 +142,17 @@ internal sealed class KeyProposer(
         (Key, Hash) = (key, hash);
         (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
         HasYielded = false;
-        Backoff.Reset();
+        ForgetRefusals();
         Ages.Clear();
+    }
+
+    /// <summary>A repair gets no lead, because it gives way to clients.</summary>
+    public void RaiseLead() => Lead = IsRepair ? 0 : Math.Clamp(Lead * LeadGrowth, LeadMin, LeadMax);
+
+    public void ForgetRefusals()
+    {
+        Backoff.Reset();
+        Lead = 0;
     }
 
     /// <summary>Adds a pending change.</summary>

@@ -121,7 +121,8 @@ internal sealed class RoundPhases(
         // After a refusal, and when a value is written back, this node's acceptor has probably missed a change.
         var expectsOwnValue = !key.WasRefused && key.Pending[0].IsChange && !context.IsChanging;
         (key.Known, key.Stage, key.WasRefused) = (state, Stage.Preparing, false);
-        var prepare = key.Prepare(context.Ballots.Next(Ballot.Max(state.Promised, key.Proposer.HighestRefusal)));
+        var highest = Ballot.Max(state.Promised, key.Proposer.HighestRefusal);
+        var prepare = key.Prepare(context.Ballots.Next(highest with { Round = highest.Round + key.Lead }));
         var promise = context.Acceptor.Step(key.Key.Span, prepare, state.Report(context.Self));
         var record = context.RecordOfPromise(key.Hash);
         if (!mayBeConditional || !expectsOwnValue || !context.Peers.AllowConditionalAccepts || record > persistedUpTo)
@@ -261,6 +262,7 @@ internal sealed class RoundPhases(
     public void BackOff(KeyProposer key)
     {
         context.Counters.Refusals++;
+        key.RaiseLead();
         key.WasRefused = true;
         key.Proposer.Abandon();
         (key.Stage, key.WaitsSince) = (Stage.BackingOff, context.Now);

@@ -46,7 +46,8 @@ internal sealed class AcceptorAnswers(
         // A repair gives way to clients, and a round of an empty register can end without an Accept.
         if (lane != RepairRound.OwnLane && reply is { Kind: ReplyKind.Promise, AcceptedBallot.IsNone: false })
         {
-            context.PeerRounds.Add(hash, context.Now + context.Options.RefusalPatience + context.NearestRoundTrip());
+            var roundTrip = context.Links.DelayOf(from, lane).RoundTrip;
+            context.PeerRounds.Add(hash, context.Now + context.Options.RefusalPatience + roundTrip);
         }
         return true;
     }

@@ -88,6 +88,38 @@ public sealed class WriteBackTests
         int DelayOf(NodeId from, NodeId to) => distances[from.Number] + distances[to.Number];
     }
 
+    /// <summary>The writer uses several ballots while one Prepare of the reader is on its way.</summary>
+    [Theory]
+    [InlineData(2, 0, 30)]
+    [InlineData(0, 2, 30)]
+    [InlineData(0, 2, 5)]
+    public void A_distant_read_ends_beside_a_writer_with_a_near_quorum(params int[] distances)
+    {
+        var cluster = new TestCluster(3);
+        cluster.Change(1, "key", "set a");
+        cluster.Pass(20);
+        var delay = 0;
+        cluster.Network.Passes = (from, to, _) =>
+        {
+            delay = DelayOf(from, to);
+            return true;
+        };
+        cluster.Network.Delay = () => delay;
+        cluster.Network.Measured = (from, to) =>
+            default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds((2 * DelayOf(from, to)) + 1) };
+        var change = cluster.Begin(1, "key", "set b");
+
+        KeepReading(cluster, [3], () =>
+        {
+            if (change.HasEnded)
+            {
+                change = cluster.Begin(1, "key", "set b");
+            }
+        });
+
+        int DelayOf(NodeId from, NodeId to) => distances[from.Number - 1] + distances[to.Number - 1];
+    }
+
     private static void KeepReading(TestCluster cluster, int[] readers, Action eachStep)
     {
         var reads = new Dictionary<int, TestRead>();
