@@ -107,6 +107,27 @@ public class LeaseScheduleTests
         Assert.Equal(secondsLeft, (long)Schedule.Find(7).LeftMicroseconds / 1_000_000);
     }
 
+    /// <summary>In a long term, the last record of a lease can be almost ten minutes old.</summary>
+    [Fact]
+    public void A_successor_with_a_fast_clock_keeps_the_time_that_the_last_leader_has_reported()
+    {
+        var (successor, ownClock, fastClock) = (new TestStore(), new LeaseClock(), new LeaseClock());
+        var (next, silence) = (successor.Store.LeaseSchedule, TimeSpan.FromSeconds(597.9));
+        successor.Run(new Lead(Leader));
+        successor.Run(new Grant(8, 1200));
+        _store.Run(new Grant(8, 1200));
+        Schedule.Advance(Schedule.Find(8).LeftMicroseconds - 600_000_000);
+        successor.Run(new Checkpoint(Leader, 600, 8));
+
+        Schedule.Advance(ownClock.Pass(silence));
+        next.Advance(fastClock.Pass(silence * 1.001));
+        var promised = Schedule.Find(8).SecondsLeft(TimeSpan.Zero);
+        successor.Run(new Lead(Leader + 1));
+        next.Restart();
+
+        Assert.InRange(next.Find(8).LeftMicroseconds / 1e6, promised, 1200);
+    }
+
     [Fact]
     public void A_successor_does_not_count_a_lease_whose_record_was_cleared()
     {

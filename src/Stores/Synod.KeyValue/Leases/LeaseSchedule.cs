@@ -80,7 +80,7 @@ public sealed class LeaseSchedule
             record.HasOpenCheckpoint = false;
             // A leader that has not repeated a checkpoint may have reported its whole time to a client.
             var isCounted = record.CheckpointTerm != 0 && record.CheckpointTerm == _leases.Term - 1;
-            var counted = isCounted ? Now - record.CheckpointAt : 0;
+            var counted = isCounted ? WithoutDrift(Now - record.CheckpointAt) : 0;
             var grace = record.Checkpoint == 0 ? PauseOf(in record) : isCounted ? record.CheckpointGrace : 0;
             record.GraceUntil = Now + (record.Checkpoint == 0 ? grace : Rest(grace, counted));
             // During a grace, the last leader may have renewed the lease until its end.
@@ -178,6 +178,9 @@ public sealed class LeaseSchedule
     internal void Add(uint number) => Start(number, FullTime(_leases[number].TtlSeconds));
 
     private static ulong Rest(ulong time, ulong passed) => time > passed ? time - passed : 0;
+
+    /// <summary>The time that has surely passed on the clock of another member.</summary>
+    private static ulong WithoutDrift(ulong time) => time - (time / DriftShare);
 
     /// <summary>The silence after which a lease gets a checkpoint.</summary>
     private static ulong PauseOf(in LeaseRecord record) =>
