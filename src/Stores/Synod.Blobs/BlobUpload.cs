@@ -191,24 +191,30 @@ public sealed class BlobUpload : IDisposable
 
     private async Task ListAsync(IReadOnlyList<ChunkId> chunks)
     {
-        var earlier = _chunks.Count;
+        var (earlier, firstBlob) = (_chunks.Count, Blob);
         _chunks.AddRange(chunks);
-        try
+        for (var attempt = 1; ; attempt++)
         {
-            await WriteListAsync(isFirst: earlier == 0);
-        }
-        catch (BlobException e) when (IsLostWithVoter(e))
-        {
-            // The lost write can still happen, and replace a later list. So the upload continues as another blob.
-            _node.Uploads.TryRemove(Blob, out _);
-            _node.Uploads[Blob = _node.NewId()] = this;
-            if (_isDisposed)
+            try
             {
-                Dispose(); // Otherwise no pass would ever cancel the new blob.
-                throw;
+                await WriteListAsync(isFirst: earlier == 0 || Blob != firstBlob);
+                break;
             }
-            _announcing = null;
-            await WriteListAsync(isFirst: true);
+            catch (BlobException e) when (IsLostWithVoter(e) && attempt < MetadataRelay.WriteAttemptsMax)
+            {
+                // The lost write can still happen, and replace a later list. So the upload continues as another blob.
+                _node.Uploads.TryRemove(Blob, out _);
+                _node.Uploads[Blob = _node.NewId()] = this;
+                if (_isDisposed)
+                {
+                    Dispose(); // Otherwise no pass would ever cancel the new blob.
+                    throw;
+                }
+                _announcing = null;
+            }
+        }
+        if (Blob != firstBlob)
+        {
             await _copies.WaitForAllAsync(); // A chunk that is still on its way cannot be confirmed.
             await _copies.ConfirmAsync(_chunks[..earlier]);
         }

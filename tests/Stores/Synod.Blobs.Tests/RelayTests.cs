@@ -25,33 +25,55 @@ public sealed class RelayTests
             request is ChangeRequest ? RegisterFailure.NoSpace : null;
     }
 
+    /// <summary>The positions of one or two lost writes among the first of an upload.</summary>
+    public static IEnumerable<object[]> Losses => Enumerable.Range(0, 5)
+        .SelectMany(static first => Enumerable.Range(first, 3).Select(second => new object[] { first, second }));
+
     [Theory]
     [Trait("Category", "Slow")]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
+    [MemberData(nameof(Losses))]
     [Checklist("23")]
-    public void A_write_that_is_lost_with_its_voter_and_lands_later_changes_no_object(int writesBefore)
+    public void A_write_that_is_lost_with_its_voter_and_lands_later_changes_no_object(int first, int second)
     {
         byte[][] contents = [[1], [2], [3]];
-        ChangeRequest? lost = null;
+        List<ChangeRequest> lost = [];
+        var writes = 0;
         _cluster.Members.ForEach(voter => voter.Before = request =>
-            request is ChangeRequest change && writesBefore-- == 0 && (lost = change) is not null
-                ? RegisterFailure.Unknown
-                : null);
+        {
+            if (request is not ChangeRequest change)
+            {
+                return null;
+            }
+            var position = writes++;
+            if (position != first && position != second)
+            {
+                return null;
+            }
+            lost.Add(change);
+            return RegisterFailure.Unknown;
+        });
         using var upload = Learner.Node.NewUpload(PlacedNodes.Bucket.KeyOf("k"));
         Array.ForEach(contents, content => _cluster.Run(Learner, _ => upload.AddAsync(content)));
         _cluster.Run(Learner, _ => PlacedNodes.CommitAsync(upload));
 
-        _cluster.Members[0].Submit(lost!);
+        Assert.NotEmpty(lost);
+        _cluster.Members.ForEach(static voter => voter.Before = static _ => null);
+        lost.ForEach(_cluster.Members[0].Submit);
 
         _cluster.Run(Learner, async node =>
         {
             var blob = Assert.Single((await node.Catalog.ReadAsync(upload.Key)).Versions).Extents[0].Blob;
             Assert.Equal(contents.Select(static each => ChunkId.Of(each)), await node.ChunksOfAsync(upload.Key, blob));
         });
+    }
+
+    [Fact]
+    public void An_upload_gives_up_if_every_write_is_lost()
+    {
+        _cluster.Members.ForEach(static voter => voter.Before = static request =>
+            request is ChangeRequest ? RegisterFailure.Unknown : null);
+
+        Assert.Equal(BlobFailure.Unknown, Assert.Throws<BlobException>(() => _cluster.Put(Learner, [1])).Failure);
     }
 
     [Fact]

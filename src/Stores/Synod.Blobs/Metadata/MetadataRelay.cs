@@ -12,6 +12,9 @@ namespace Synod.Blobs.Metadata;
 /// </summary>
 internal sealed class MetadataRelay(BlobNode node)
 {
+    /// <summary>One voter can die, and the next one lose its vote in the change that replaces it.</summary>
+    public const int WriteAttemptsMax = 3;
+
     /// <summary>Fewer than the frames that can wait at a peer, because it drops further ones.</summary>
     private const int RequestsMax = 1024;
 

@@ -8,8 +8,6 @@ namespace Synod.Blobs.Metadata;
 /// </summary>
 internal sealed class RelayedWrite(BlobNode node, string key, ReadOnlyMemory<byte> payload, bool ignoresMemoryLimit)
 {
-    private const int AttemptsMax = 3;
-
     /// <summary>Returns false if nothing was written, because the register no longer has this state.</summary>
     public async Task<bool> RunAsync(RegisterView current)
     {
@@ -68,7 +66,7 @@ internal sealed class RelayedWrite(BlobNode node, string key, ReadOnlyMemory<byt
     {
         // A register can become empty again, so a write that expects an empty one is not repeated.
         var isWritten = version == 0 ? false : default(bool?);
-        for (var attempt = 2; isWritten is null && attempt <= AttemptsMax; attempt++)
+        for (var attempt = 2; isWritten is null && attempt <= MetadataRelay.WriteAttemptsMax; attempt++)
         {
             isWritten = await TryWriteAsync(version, attempt);
         }
@@ -80,7 +78,8 @@ internal sealed class RelayedWrite(BlobNode node, string key, ReadOnlyMemory<byt
     private async Task<bool?> TryWriteAsync(ulong version, int attempt)
     {
         // A packet can be dropped, and all updates of the key on this node wait. So only the last attempt waits long.
-        TimeSpan? patience = version != 0 && attempt < AttemptsMax ? node.Options.ResendAfter * attempt : null;
+        var isLast = version == 0 || attempt == MetadataRelay.WriteAttemptsMax;
+        TimeSpan? patience = isLast ? null : node.Options.ResendAfter * attempt;
         try
         {
             return await node.Registers.WriteAsync(key, payload, version, ignoresMemoryLimit, patience);
