@@ -40,12 +40,6 @@ internal enum Stage : byte
 internal sealed class KeyProposer(
     Configuration configuration, RegisterOptions options, ExpiryClock expiries) : Attempt, IKeyEntry<KeyProposer>
 {
-    private const ulong LeadMin = 64;
-    private const ulong LeadGrowth = 4;
-
-    /// <summary>With a longer lead, most promises would wait for a sync of the mark.</summary>
-    private const ulong LeadMax = BallotCounter.RoundsPerMark / 4;
-
     private readonly List<PendingChange> _pending = [];
 
     /// <inheritdoc/>
@@ -62,12 +56,6 @@ internal sealed class KeyProposer(
 
     /// <summary>The random wait after refusals.</summary>
     public Backoff Backoff { get; } = new(options.BackoffMin, options.BackoffMax);
-
-    /// <summary>
-    /// The rounds that the next ballot skips. A busy rival uses further rounds while a Prepare is on its way, so the
-    /// lead grows with each refusal.
-    /// </summary>
-    public ulong Lead { get; private set; }
 
     /// <summary>The ages of the register's time to live.</summary>
     public AgeReports Ages { get; } = new(expiries, configuration.Voters.Count);
@@ -92,8 +80,8 @@ internal sealed class KeyProposer(
     /// <summary>Whether the last attempt was refused, which means that another node changes the register too.</summary>
     public bool WasRefused { get; set; }
 
-    /// <summary>Whether the next round has waited for that of another node. It waits only once.</summary>
-    public bool HasYielded { get; set; }
+    /// <summary>How often the next round has waited for that of another node.</summary>
+    public int Yields { get; set; }
 
     /// <summary>The Accept of the current round, to send it again.</summary>
     public Accept Accept { get; private set; }
@@ -141,18 +129,9 @@ internal sealed class KeyProposer(
     {
         (Key, Hash) = (key, hash);
         (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
-        HasYielded = false;
-        ForgetRefusals();
-        Ages.Clear();
-    }
-
-    /// <summary>A repair gets no lead, because it gives way to clients.</summary>
-    public void RaiseLead() => Lead = IsRepair ? 0 : Math.Clamp(Lead * LeadGrowth, LeadMin, LeadMax);
-
-    public void ForgetRefusals()
-    {
+        Yields = 0;
         Backoff.Reset();
-        Lead = 0;
+        Ages.Clear();
     }
 
     /// <summary>Adds a pending change.</summary>

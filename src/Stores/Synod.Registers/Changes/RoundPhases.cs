@@ -17,6 +17,9 @@ internal sealed class RoundPhases(
 {
     private readonly record struct OwnReply(ulong After, ulong Ticket, Reply Reply);
 
+    /// <summary>One wait for the next Prepare of a refused peer, and one for its Accept.</summary>
+    private const int YieldsMax = 2;
+
     private readonly PreparedBallots _prepared = new(context.Self, context.Incarnation);
 
     // In one queue, a promise that needs no sync would wait behind acceptances.
@@ -59,11 +62,11 @@ internal sealed class RoundPhases(
             key.Stage = Stage.BackingOff;
             table.Wait(key, context.Options.RefusalPatience);
         }
-        else if (!key.HasYielded && context.PeerRounds.Contains(context.Now, key.Hash))
+        else if (key.Yields < YieldsMax && context.PeerRounds.Contains(context.Now, key.Hash))
         {
             // Otherwise the node of a busy key would outbid each round of another node, whose back-off then grows.
             key.Stage = Stage.Yielding;
-            key.HasYielded = true;
+            key.Yields++;
             table.Wait(key, context.PeerRounds.RestOf(context.Now, key.Hash));
         }
         else if (key.WasRefused && state.Promised > key.Proposer.Ballot && key.MayReadAgain)
@@ -72,7 +75,7 @@ internal sealed class RoundPhases(
         }
         else
         {
-            key.HasYielded = false;
+            key.Yields = 0;
             BeginOwnRound(key, persistedUpTo);
         }
     }
@@ -121,8 +124,7 @@ internal sealed class RoundPhases(
         // After a refusal, and when a value is written back, this node's acceptor has probably missed a change.
         var expectsOwnValue = !key.WasRefused && key.Pending[0].IsChange && !context.IsChanging;
         (key.Known, key.Stage, key.WasRefused) = (state, Stage.Preparing, false);
-        var highest = Ballot.Max(state.Promised, key.Proposer.HighestRefusal);
-        var prepare = key.Prepare(context.Ballots.Next(highest with { Round = highest.Round + key.Lead }));
+        var prepare = key.Prepare(context.Ballots.Next(Ballot.Max(state.Promised, key.Proposer.HighestRefusal)));
         var promise = context.Acceptor.Step(key.Key.Span, prepare, state.Report(context.Self));
         var record = context.RecordOfPromise(key.Hash);
         if (!mayBeConditional || !expectsOwnValue || !context.Peers.AllowConditionalAccepts || record > persistedUpTo)
@@ -262,7 +264,6 @@ internal sealed class RoundPhases(
     public void BackOff(KeyProposer key)
     {
         context.Counters.Refusals++;
-        key.RaiseLead();
         key.WasRefused = true;
         key.Proposer.Abandon();
         (key.Stage, key.WaitsSince) = (Stage.BackingOff, context.Now);

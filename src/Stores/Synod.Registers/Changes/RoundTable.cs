@@ -85,7 +85,7 @@ internal sealed class RoundTable(RegisterContext context)
     /// <summary>A round has succeeded. The next one follows if further changes wait.</summary>
     public void Proceed(KeyProposer key)
     {
-        key.ForgetRefusals();
+        key.Backoff.Reset();
         key.WasRefused = false;
         if (key.Pending.Length > 0)
         {

@@ -43,8 +43,7 @@ internal sealed class AcceptorAnswers(
         }
         var hash = KeyHash.Of(key);
         context.Outbox.Send(from, context.RecordOfPromise(hash), lane);
-        // A repair gives way to clients, and a round of an empty register can end without an Accept.
-        if (lane != RepairRound.OwnLane && reply is { Kind: ReplyKind.Promise, AcceptedBallot.IsNone: false })
+        if (lane != RepairRound.OwnLane && ShouldYieldAfter(reply)) // A repair gives way to clients.
         {
             var roundTrip = context.Links.DelayOf(from, lane).RoundTrip;
             context.PeerRounds.Add(hash, context.Now + context.Options.RefusalPatience + roundTrip);
@@ -103,4 +102,12 @@ internal sealed class AcceptorAnswers(
         context.Outbox.Send(from, context.Acceptor.RecordOf(hash), lane);
         return true;
     }
+
+    /// <summary>
+    /// A round of an empty register can end without an Accept, so its promise is no reason to wait. A peer that this
+    /// node has outbid needs a pause, because its next ballot would otherwise be too low again when it arrives.
+    /// </summary>
+    private bool ShouldYieldAfter(in Reply reply) =>
+        reply is { Kind: ReplyKind.Promise, AcceptedBallot.IsNone: false }
+        || (reply.Kind == ReplyKind.Nack && reply.Promised.Node == context.Self);
 }

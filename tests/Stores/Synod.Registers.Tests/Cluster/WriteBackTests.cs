@@ -9,11 +9,11 @@ public sealed class WriteBackTests
     private const int Seeds = 20;
 
     [Fact]
-    public void The_readers_of_five_nodes_do_not_keep_outbidding_each_other()
+    public void The_readers_of_seven_nodes_do_not_keep_outbidding_each_other()
     {
         for (var seed = 0; seed < Seeds; seed++)
         {
-            var cluster = new TestCluster(5);
+            var cluster = new TestCluster(7);
             var random = new Random(seed);
             cluster.Change(1, "key", "set a");
             cluster.Pass(10);
@@ -23,8 +23,10 @@ public sealed class WriteBackTests
             cluster.Network.Passes = static (_, _, _) => true;
             cluster.Restart(1);
             cluster.Network.Delay = () => random.Next(150);
+            cluster.Network.Measured = static (_, _) =>
+                default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds(150) };
 
-            KeepReading(cluster, [1, 2, 3, 4, 5], static () => { });
+            KeepReading(cluster, [1, 2, 3, 4, 5, 6, 7], static () => { });
         }
     }
 
