@@ -13,7 +13,7 @@ internal static class NodeWorlds
     public static WorldKind WholeNodes { get; } =
         new("whole-nodes", "Whole nodes and a careless operator", RunWholeNodes)
         {
-            Batch = new(1, 52),
+            Batch = new(1, 65),
             SoakShare = 16,
         };
 
