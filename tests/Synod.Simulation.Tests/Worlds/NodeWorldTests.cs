@@ -21,10 +21,10 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     /// <summary>In one test, these seeds would take so long that it counts as hung.</summary>
     [Theory]
     [Trait("Category", "Slow")]
-    [InlineData(66, 31)]
-    [InlineData(97, 30)]
-    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first, int count) =>
-        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, count));
+    [InlineData(53)]
+    [InlineData(90)]
+    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
+        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
 
     [Theory]
     [Trait("Category", "Long")]

@@ -61,6 +61,9 @@ internal sealed class NodeWorld : IActorProcess
 
     public NodeWorldOptions Options { get; }
 
+    /// <summary>Whether the power fails during each stall of a disk. Other crashes rarely interrupt a write.</summary>
+    public bool TearsWrites { get; init; }
+
     public Scheduler Scheduler { get; }
 
     public DriftingClock Clock { get; }

@@ -13,7 +13,7 @@ internal static class NodeWorlds
     public static WorldKind WholeNodes { get; } =
         new("whole-nodes", "Whole nodes and a careless operator", RunWholeNodes)
         {
-            Batch = new(1, 65),
+            Batch = new(1, 52),
             SoakShare = 16,
         };
 
@@ -42,7 +42,7 @@ internal static class NodeWorlds
 
     private static SeedResult RunWholeNodes(SeedRun run)
     {
-        var world = new NodeWorld(run.Seed);
+        var world = new NodeWorld(run.Seed) { TearsWrites = run.Seed % 4 == 1 };
         run.Follow(world.Scheduler);
         world.Run();
         return ResultOf(world, world.Plan,

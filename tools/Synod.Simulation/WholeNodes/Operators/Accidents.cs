@@ -116,9 +116,21 @@ internal sealed class Accidents(NodeWorld world, Chance chance)
                 break;
             default:
                 machine.Conditions.StalledUntil = world.Scheduler.Now + length;
+                if (world.TearsWrites)
+                {
+                    world.Scheduler.After(length / 2, () => CutPower(machine, length / 2));
+                }
                 break;
         }
         await world.Routines.DelayAsync(length);
         world.Network.HealAll();
+    }
+
+    private void CutPower(NodeMachine machine, TimeSpan pause)
+    {
+        if (AreOn && machine.IsOn)
+        {
+            machine.Crash(losesPower: true, pause);
+        }
     }
 }
