@@ -1,5 +1,3 @@
-using Synod.Paxos;
-
 namespace Synod.Registers.Tests.Cluster;
 
 /// <summary>
@@ -35,23 +33,13 @@ public sealed class RoundPaceTests
         var lost = new TestCluster(distances.Length);
         lost.Change(1, "other", "set a");
         var saved = lost[1].HighestRound;
-        var delay = 0;
-        lost.Network.Passes = (from, to, _) =>
-        {
-            delay = DelayOf(from, to);
-            return true;
-        };
-        lost.Network.Delay = () => delay;
-        lost.Network.Measured = (from, to) =>
-            default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds(2 * DelayOf(from, to)) };
+        lost.Network.PlaceAt(distances);
         var changes = Contend(lost, clientsPerNode: 1, keys: 1, change, milliseconds);
         var last = NewVersion(lost);
 
         var restored = Restore(distances.Length, saved + ((changes + 10) * RoundsPerRevision));
 
         Assert.InRange(NewVersion(restored), last + 1, ulong.MaxValue);
-
-        int DelayOf(NodeId from, NodeId to) => distances[from.Number - 1] + distances[to.Number - 1];
     }
 
     private static TestCluster Restore(int members, ulong round) => new(members, restore: files => files.Finish(round));

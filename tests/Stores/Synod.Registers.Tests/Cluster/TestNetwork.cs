@@ -14,6 +14,8 @@ internal sealed class TestNetwork
     /// <summary>Packets that were delayed, with the number of steps that they still wait.</summary>
     private readonly List<(int Steps, NodeId To, PeerEvent Event)> _delayed = [];
 
+    private Func<NodeId, NodeId, int> _distance = static (_, _) => 0;
+
     /// <summary>The steps that a packet waits.</summary>
     public Func<int> Delay { get; set; } = static () => 0;
 
@@ -37,6 +39,14 @@ internal sealed class TestNetwork
 
     /// <summary>Decides about each packet; false loses it.</summary>
     public Func<NodeId, NodeId, ReadOnlyMemory<byte>, bool> Passes { get; set; } = static (_, _, _) => true;
+
+    /// <summary>Gives each node, in the order of their numbers, a distance in steps from a common switch.</summary>
+    public void PlaceAt(params int[] distances)
+    {
+        _distance = (from, to) => distances[from.Number - 1] + distances[to.Number - 1];
+        Measured = (from, to) =>
+            default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds((2 * _distance(from, to)) + 1) };
+    }
 
     public IPeers Connect(NodeId node)
     {
@@ -107,7 +117,7 @@ internal sealed class TestNetwork
                 return false;
             }
             var e = new PeerEvent(PeerEventKind.Frame, self, lane, packet, DataIdentity.None, null);
-            var delay = network.Delay();
+            var delay = network.Delay() + network._distance(self, to);
             if (delay > 0)
             {
                 network._delayed.Add((delay, to, e));

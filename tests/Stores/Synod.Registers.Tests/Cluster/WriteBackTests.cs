@@ -63,20 +63,11 @@ public sealed class WriteBackTests
     [InlineData("get")]
     public void A_read_ends_beside_changes_that_write_nothing(string text)
     {
-        int[] distances = [0, 15, 60, 0, 0, 0];
         var cluster = new TestCluster(5);
         cluster.Change(1, "key", "set a");
         cluster.Pass(20);
         cluster.Kill(5);
-        var delay = 0;
-        cluster.Network.Passes = (from, to, _) =>
-        {
-            delay = DelayOf(from, to);
-            return true;
-        };
-        cluster.Network.Delay = () => delay;
-        cluster.Network.Measured = (from, to) =>
-            default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds((2 * DelayOf(from, to)) + 1) };
+        cluster.Network.PlaceAt(15, 60, 0, 0, 0);
         var change = cluster.Begin(1, "key", text);
 
         KeepReading(cluster, [4], () =>
@@ -86,8 +77,6 @@ public sealed class WriteBackTests
                 change = cluster.Begin(1, "key", text);
             }
         });
-
-        int DelayOf(NodeId from, NodeId to) => distances[from.Number] + distances[to.Number];
     }
 
     /// <summary>The writer uses several ballots while one Prepare of the reader is on its way.</summary>
@@ -100,15 +89,7 @@ public sealed class WriteBackTests
         var cluster = new TestCluster(3);
         cluster.Change(1, "key", "set a");
         cluster.Pass(20);
-        var delay = 0;
-        cluster.Network.Passes = (from, to, _) =>
-        {
-            delay = DelayOf(from, to);
-            return true;
-        };
-        cluster.Network.Delay = () => delay;
-        cluster.Network.Measured = (from, to) =>
-            default(LinkDelay) with { RoundTrip = TimeSpan.FromMilliseconds((2 * DelayOf(from, to)) + 1) };
+        cluster.Network.PlaceAt(distances);
         var change = cluster.Begin(1, "key", "set b");
 
         KeepReading(cluster, [3], () =>
@@ -118,8 +99,6 @@ public sealed class WriteBackTests
                 change = cluster.Begin(1, "key", "set b");
             }
         });
-
-        int DelayOf(NodeId from, NodeId to) => distances[from.Number - 1] + distances[to.Number - 1];
     }
 
     private static void KeepReading(TestCluster cluster, int[] readers, Action eachStep)
