@@ -27,7 +27,7 @@ internal sealed class SynodMember(SynodNode node) : IMember
         return ValueTask.FromResult(status.Leader == status.Self);
     }
 
-    public async Task ProposeAsync(byte[] command) => (await _commands.ExecuteAsync(command)).EnsureDone();
+    public Task ProposeAsync(byte[] command) => _commands.ExecuteAsync(command);
 
     /// <summary>Reads the state, with every command that was done before.</summary>
     public Task ReadAsync() => _commands.ReadAsync(static commands => commands.Count);

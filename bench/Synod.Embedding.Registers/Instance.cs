@@ -44,13 +44,13 @@ internal static class Instance
             _ => [PutAsync, CountAsync, LockAsync, PutKeyAsync],
         };
 
-        async Task PutAsync() => (await node.Registers.PutAsync(Load.NextKey(), Load.Value)).EnsureDone();
+        Task PutAsync() => node.Registers.PutAsync(Load.NextKey(), Load.Value);
 
         Task CountAsync() => node.Registers.UpdateAsync("hot", static count => count + 1, Json.Default.Int64);
 
         // Each instance has its own lock, because a frozen holder rightly keeps a shared one for its time to live.
         async Task LockAsync() => await (await node.Registers.Locks.AcquireAsync($"locks/{node.Name}")).DisposeAsync();
 
-        async Task PutKeyAsync() => (await node.Keys.PutAsync(Load.NextKey(), Load.Value)).EnsureDone();
+        Task PutKeyAsync() => node.Keys.PutAsync(Load.NextKey(), Load.Value);
     }
 }

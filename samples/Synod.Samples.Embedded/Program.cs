@@ -10,9 +10,7 @@ app.MapPost("/orders/{id}/ship", async (int id, ILocks locks, IKeys keys, Cancel
 {
     await using var held = await locks.AcquireAsync($"locks/orders/{id}", ct);
     await Task.Delay(TimeSpan.FromSeconds(2), held.Lost); // Your work. It stops if the lock is lost.
-    var write = new KeyTransaction().IfHeld(held).Put($"orders/{id}", "shipped");
-    var result = await keys.CommitAsync(write, ct);
-    result.EnsureDone();
+    await keys.CommitAsync(new KeyTransaction().IfHeld(held).Put($"orders/{id}", "shipped"), ct);
     return $"Shipped with fencing token {held.FencingToken}.\n";
 });
 app.MapGet("/orders/{id}", async (int id, IKeys keys) =>

@@ -21,7 +21,7 @@ await using var node = await SynodNode.StartAsync(options);
 
 await Task.WhenAll(
     RepeatAsync("counter", () => node.Registers.UpdateAsync("counter", count => count + 1, Json.Default.Int64)),
-    RepeatAsync("revision of the keys", async () => (await node.Keys.PutAsync("key", "")).EnsureDone().Revision));
+    RepeatAsync("revision of the keys", async () => (await node.Keys.PutAsync("key", "")).Revision));
 return 0;
 
 static async Task RepeatAsync(string name, Func<Task<long>> change)

@@ -35,14 +35,14 @@ return found == Entries ? 0 : 1;
 // Writing the same entry twice does no harm, so an entry is written again if it is not known whether it was written.
 static async Task PutAsync(Replicated<RocksDbMap> map, int number)
 {
-    var command = RocksDbMap.Put($"key {number}", $"value {number}");
-    ChangeResult result;
-    do
+    try
     {
-        result = await map.ExecuteAsync(command);
+        await map.ExecuteAsync(RocksDbMap.Put($"key {number}", $"value {number}"));
     }
-    while (result is OutcomeUnknown);
-    result.EnsureDone();
+    catch (SynodException e) when (e.IsOutcomeUnknown)
+    {
+        await PutAsync(map, number);
+    }
 }
 
 async Task RunMemberAsync(Func<Replicated<RocksDbMap>, Task> work)

@@ -121,17 +121,20 @@ static async Task KeepAddingAsync(Replicated<Counter> counter, CancellationToken
     var hasAdded = false;
     while (!stopping.IsCancellationRequested)
     {
-        // The last command is not cancelled, because it could then be applied after a total was read.
-        var result = await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None);
-        if (result is not Done)
+        try
         {
-            Console.Error.WriteLine($"an addition is not confirmed: {result}");
-            await Task.Delay(TimeSpan.FromMilliseconds(100), CancellationToken.None);
+            // The last command is not cancelled, because it could then be applied after a total was read.
+            await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None);
+            if (!hasAdded)
+            {
+                hasAdded = true;
+                Console.WriteLine("ready");
+            }
         }
-        else if (!hasAdded)
+        catch (SynodException e)
         {
-            hasAdded = true;
-            Console.WriteLine("ready");
+            Console.Error.WriteLine($"an addition is not confirmed: {e.Message}");
+            await Task.Delay(TimeSpan.FromMilliseconds(100), CancellationToken.None);
         }
     }
 }

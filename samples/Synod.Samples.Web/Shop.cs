@@ -44,9 +44,7 @@ internal static class Shop
         app.MapPut("/greeting", async (HttpRequest request, IKeys keys, CancellationToken ct) =>
         {
             using var body = new StreamReader(request.Body);
-            var greeting = await body.ReadToEndAsync(ct);
-            var result = await keys.PutAsync("shop/greeting", greeting, ct);
-            return result is Done ? Results.Ok() : Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
+            await keys.PutAsync("shop/greeting", await body.ReadToEndAsync(ct), ct);
         });
         app.MapPost("/buy", async (ILocks locks, Warehouse warehouse, CancellationToken ct) =>
         {
@@ -95,13 +93,12 @@ internal sealed class Report(SynodNode node) : ILeaderElected
 {
     public async Task RunAsync(ILeadership leadership, CancellationToken stoppingToken)
     {
-        var proclaimed = await leadership.ProclaimAsync(node.Name, stoppingToken);
-        proclaimed.EnsureDone();
+        await leadership.ProclaimAsync(node.Name, stoppingToken);
         while (true)
         {
             var last = await node.Keys.GetAsync("report", stoppingToken);
             var count = last is null ? 0 : int.Parse(last.Value.ToString(), null);
-            // The cluster refuses the change if this instance was suspended and another one leads now.
+            // The commit throws if this instance was suspended and another one leads now.
             var change = new KeyTransaction().IfHeld(leadership).IfRevision("report", last?.Revision ?? 0);
             await node.Keys.CommitAsync(change.Put("report", $"{count + 1}"), stoppingToken);
             await Task.Delay(TimeSpan.FromMilliseconds(100), stoppingToken);

@@ -17,9 +17,11 @@ public sealed class ApplicationClientTests(ITestOutputHelper output)
         for (var i = 0; i < 3; i++)
         {
             await cluster.Nodes[i].KillAsync();
-            while (await synod.Keys.PutAsync("after the kill", "", Deadline) is OutcomeUnknown)
+            while (await Record.ExceptionAsync(() => synod.Keys.PutAsync("after the kill", "", Deadline))
+                is { } failure)
             {
                 // The node may have had the change when it was killed.
+                Assert.True(failure is SynodException { IsOutcomeUnknown: true }, failure.ToString());
             }
             await UseAsync(synod, $"round{i}/", cluster.Endpoints);
             cluster.Nodes[i].Start();
@@ -57,7 +59,8 @@ public sealed class ApplicationClientTests(ITestOutputHelper output)
         // A candidate of etcd's own tool waits for the same lock.
         var held = await synod.Locks.AcquireAsync(prefix + "lock", Deadline);
         var other = RunningCommand.EtcdctlAsync(endpoints, "lock", prefix + "lock", "echo", "locked");
-        while ((await synod.Keys.ListAsync(KeyRange.Prefix(prefix + "lock/"), Deadline)).Entries.Count < 2)
+        var queue = KeyRange.Prefix(prefix + "lock/").WithLocks();
+        while ((await synod.Keys.ListAsync(queue, Deadline)).Entries.Count < 2)
         {
             Assert.False(other.IsCompleted);
         }

@@ -18,7 +18,8 @@ public sealed class StoreReserveTests(ITestOutputHelper output)
         small.Start("--quota-backend-bytes=1000000");
         await large.WaitForLineAsync("NOSPACE");
 
-        Assert.IsType<NotDone>(await client.Keys.PutAsync("more", "1"));
+        var refusal = await Assert.ThrowsAsync<SynodException>(() => client.Keys.PutAsync("more", "1"));
+        Assert.False(refusal.IsOutcomeUnknown);
         foreach (var node in cluster.Nodes)
         {
             var locked = await RunningCommand.EtcdctlAsync(node.ClientUrl, "lock", "cleaning", "echo", "held");

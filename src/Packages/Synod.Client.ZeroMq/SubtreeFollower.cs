@@ -20,7 +20,7 @@ public static class SubtreeFollower
     /// <param name="client">Reads the snapshots, and knows the servers.</param>
     /// <param name="prefix">The prefix.</param>
     /// <param name="cancellationToken">Ends the sequence.</param>
-    /// <exception cref="TimeoutException">No server has answered at the beginning.</exception>
+    /// <exception cref="RefusedException">No server has answered at the beginning, or one has refused.</exception>
     public static IAsyncEnumerable<KeyUpdate> FollowAsync(
         this ZeroMqClient client, Frame prefix, CancellationToken cancellationToken = default) =>
         ContinueAsync(client, prefix, new SubtreeCopy(), cancellationToken);
@@ -83,7 +83,7 @@ public static class SubtreeFollower
             copy.Replace(revision, keys, changes);
             return true;
         }
-        catch (TimeoutException) when (copy.Revision > 0)
+        catch (RefusedException e) when (e.Reason == RefusedException.Timeout && copy.Revision > 0)
         {
             return false;
         }

@@ -65,7 +65,6 @@ public sealed class ZeroMqClient : IAsyncDisposable
     /// <param name="cancellationToken">Ends the call. A change may then still be carried out.</param>
     /// <returns>The results.</returns>
     /// <exception cref="RefusedException">The command was not carried out, or its outcome is unknown.</exception>
-    /// <exception cref="TimeoutException">No server has answered. A change may still be carried out.</exception>
     public async Task<IReadOnlyList<Frame>> CallAsync(
         string command, IReadOnlyList<Frame> arguments, CancellationToken cancellationToken = default)
     {
@@ -86,7 +85,7 @@ public sealed class ZeroMqClient : IAsyncDisposable
                 {
                     // The cluster has closed the session, because it needed room for other clients.
                     _session = "";
-                    if (e.IsUnknown)
+                    if (e.IsOutcomeUnknown)
                     {
                         throw;
                     }
@@ -160,8 +159,7 @@ public sealed class ZeroMqClient : IAsyncDisposable
             {
                 await CallAsync("close", [], deadline.Token).ConfigureAwait(false);
             }
-            catch (Exception e) when (
-                e is OperationCanceledException or RefusedException or TimeoutException or ObjectDisposedException)
+            catch (Exception e) when (e is OperationCanceledException or RefusedException or ObjectDisposedException)
             {
                 // The cluster replaces sessions that were not used for long.
             }
@@ -194,25 +192,38 @@ public sealed class ZeroMqClient : IAsyncDisposable
     {
         var sequence = ++_sequence;
         IReadOnlyList<Frame> request = [command, _session, sequence, .. arguments];
+        var isChange = Changes.Contains(command);
         var mayHaveRun = false;
         var silence = new SilenceLimit(SilenceMax, _servers.Length);
         using var patience = new CancellationTokenSource(RequestTimeout);
         while (!patience.IsCancellationRequested)
         {
             cancelled.ThrowIfCancellationRequested();
+            if (_isDisposed && mayHaveRun)
+            {
+                throw new RefusedException(isUnknown: true, "closed", $"The client was disposed during '{command}'.");
+            }
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             try
             {
                 _connection ??= await ZeroMqConnection
                     .OpenAsync(_servers[_server], "DEALER", Login, silence.Max, cancelled).ConfigureAwait(false);
                 _connection.SilenceMax = silence.Max;
-                var isRepeated = mayHaveRun;
-                mayHaveRun = true;
+                var mayHaveRunBefore = mayHaveRun;
+                mayHaveRun = isChange;
                 await _connection.SendAsync(request, cancelled).ConfigureAwait(false);
                 var answer = await ReceiveAsync(sequence, cancelled).ConfigureAwait(false);
-                if (ReadAnswer(answer, isRepeated) is { } results)
+                List<Frame> frames = [.. Enumerable.Range(0, answer.Count).Select(index => new Frame(answer[index]))];
+                var status = frames[1].ToString();
+                if (status == "done")
                 {
-                    return results;
+                    return frames[2..];
+                }
+                var reason = frames[2].ToString();
+                mayHaveRun = isChange && MayHaveRun(status, reason, mayHaveRunBefore);
+                if (reason is not ("retry" or RefusedException.Timeout))
+                {
+                    throw new RefusedException(mayHaveRun, reason, frames[3].ToString());
                 }
             }
             catch (RefusedException refused) when (_connection is null && mayHaveRun)
@@ -233,7 +244,9 @@ public sealed class ZeroMqClient : IAsyncDisposable
             _server = (_server + 1) % _servers.Length;
             await Task.Delay(RetryDelay, cancelled).ConfigureAwait(false);
         }
-        throw new TimeoutException($"No server has answered '{command}' within {RequestTimeout.TotalSeconds} s.");
+        throw new RefusedException(
+            mayHaveRun, RefusedException.Timeout,
+            $"No server has answered '{command}' within {RequestTimeout.TotalSeconds} s.");
     }
 
     private async Task<Message> ReceiveAsync(long sequence, CancellationToken cancelled)
@@ -249,20 +262,13 @@ public sealed class ZeroMqClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the results, or null if another server should get the request.</summary>
-    private static List<Frame>? ReadAnswer(Message answer, bool isRepeated)
+    /// <summary>Whether any attempt of a change may have run, after the last one has failed.</summary>
+    private static bool MayHaveRun(string status, string reason, bool mayHaveRunBefore) => reason switch
     {
-        List<Frame> frames = [.. Enumerable.Range(0, answer.Count).Select(index => new Frame(answer[index]))];
-        var status = frames[1].ToString();
-        if (status == "done")
-        {
-            return frames[2..];
-        }
-        var reason = frames[2].ToString();
-        // A closed session carries out nothing, so only an earlier attempt can have run.
-        var isUnknown = status == "unknown" && (isRepeated || reason != "forgotten");
-        return reason is "retry" or "timeout"
-            ? null
-            : throw new RefusedException(isUnknown, reason, frames[3].ToString());
-    }
+        // These answers come from the store, whose session gives all attempts one outcome.
+        "conflict" or "no-lease" or "waiting" => false,
+        // A closed session carries out nothing.
+        "forgotten" => mayHaveRunBefore,
+        _ => mayHaveRunBefore || status == "unknown",
+    };
 }

@@ -96,7 +96,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
         {
             await _client.CallAsync("revoke", [_lease]).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is RefusedException or TimeoutException or ObjectDisposedException)
+        catch (Exception e) when (e is RefusedException or ObjectDisposedException)
         {
             // The lease has ended, or it ends by itself.
         }
@@ -120,8 +120,7 @@ public sealed class ZeroMqLock : IAsyncDisposable
                 asked = now;
             }
         }
-        catch (Exception e) when (
-            e is OperationCanceledException or RefusedException or TimeoutException or ObjectDisposedException)
+        catch (Exception e) when (e is OperationCanceledException or RefusedException or ObjectDisposedException)
         {
             // The lock was released, or the lease cannot be renewed.
         }

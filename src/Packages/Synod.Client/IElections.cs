@@ -26,6 +26,6 @@ public interface IElections
 public interface ILeadership : IHeldLock
 {
     /// <summary>Changes the value that the others see.</summary>
-    /// <returns>A conflict if this process no longer leads.</returns>
-    Task<ChangeResult> ProclaimAsync(StoredValue value, CancellationToken cancellationToken = default);
+    /// <exception cref="LockLostException">This process no longer leads.</exception>
+    Task<Done> ProclaimAsync(StoredValue value, CancellationToken cancellationToken = default);
 }

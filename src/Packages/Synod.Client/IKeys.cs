@@ -1,6 +1,10 @@
 namespace Synod.Client;
 
 /// <summary>Reads, changes and watches keys. A key is a text; its value is any bytes.</summary>
+/// <remarks>
+/// A call that fails throws a <see cref="SynodException"/>. A range leaves out the keys of locks, elections and
+/// barriers, unless it comes from <see cref="KeyRange.WithLocks"/>.
+/// </remarks>
 public interface IKeys
 {
     /// <summary>Reads a key, with every change that was done before this call.</summary>
@@ -13,11 +17,10 @@ public interface IKeys
     Task<KeySnapshot> ListAsync(KeyRange range, CancellationToken cancellationToken = default);
 
     /// <summary>Writes a key.</summary>
-    Task<ChangeResult> PutAsync(string key, StoredValue value, CancellationToken cancellationToken = default);
+    Task<Done> PutAsync(string key, StoredValue value, CancellationToken cancellationToken = default);
 
     /// <summary>Writes a key that is deleted when the lease ends.</summary>
-    Task<ChangeResult> PutAsync(
-        string key, StoredValue value, ILease lease, CancellationToken cancellationToken = default);
+    Task<Done> PutAsync(string key, StoredValue value, ILease lease, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Writes a key if it has not changed since. Otherwise the result is a <see cref="NotDone"/> with the present
@@ -32,10 +35,11 @@ public interface IKeys
     Task<ChangeResult> CompareAndSetAsync(
         string key, long expectedRevision, StoredValue value, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes all keys of a range. Keys that do not exist are no error.</summary>
-    Task<ChangeResult> DeleteAsync(KeyRange range, CancellationToken cancellationToken = default);
+    /// <summary>Deletes all keys of a range at once. Keys that do not exist are no error.</summary>
+    Task<Done> DeleteAsync(KeyRange range, CancellationToken cancellationToken = default);
 
     /// <summary>Makes several changes at once, if all conditions are met.</summary>
+    /// <exception cref="LockLostException">A lock of <see cref="KeyTransaction.IfHeld"/> is lost.</exception>
     Task<ChangeResult> CommitAsync(KeyTransaction transaction, CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -7,10 +7,7 @@ public interface ILocks
     /// Waits for a lock. It survives the death of any minority of the servers. It is not reentrant: a second call of
     /// the holder waits too.
     /// </summary>
-    /// <param name="name">
-    /// The name of the lock, for example <c>locks/orders/42</c>. Its keys lie below the name, so keep it apart from
-    /// data.
-    /// </param>
+    /// <param name="name">The name of the lock, for example <c>locks/orders/42</c>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The lock. Dispose it to unlock.</returns>
     /// <exception cref="SynodException">No server answered in time.</exception>

@@ -4,17 +4,20 @@ using Google.Protobuf;
 namespace Synod.Client;
 
 /// <summary>One key, or all keys between two others. A text converts to the range of exactly that key.</summary>
+/// <remarks>A range of several keys leaves out those of locks, elections and barriers.</remarks>
 public readonly record struct KeyRange
 {
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
     private readonly ByteString? _key;
     private readonly ByteString? _end;
+    private readonly bool _hasLocks;
 
-    private KeyRange(ByteString key, ByteString end)
+    private KeyRange(ByteString key, ByteString end, bool hasLocks = false)
     {
         _key = key;
         _end = end;
+        _hasLocks = hasLocks;
     }
 
     /// <summary>All keys.</summary>
@@ -25,6 +28,8 @@ public readonly record struct KeyRange
 
     /// <summary>The end as etcd's requests encode it; empty for one key.</summary>
     internal ByteString RangeEnd => _end ?? ByteString.Empty;
+
+    internal bool SkipsLocks => !_hasLocks && !RangeEnd.IsEmpty;
 
     /// <summary>Exactly one key.</summary>
     public static KeyRange One(string key) => new(ByteString.CopyFromUtf8(key), ByteString.Empty);
@@ -56,4 +61,9 @@ public readonly record struct KeyRange
 
     /// <summary>The range of exactly one key.</summary>
     public static implicit operator KeyRange(string key) => One(key);
+
+    /// <summary>
+    /// The same range with the keys of locks, elections and barriers. Deleting it takes each lock from its holder.
+    /// </summary>
+    public KeyRange WithLocks() => new(Key, RangeEnd, hasLocks: true);
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Synod.Client.Coordination;
+using Synod.Client.Keys;
 using Synod.Coordination;
 using Synod.Protocol.Etcd;
 
@@ -9,37 +10,48 @@ namespace Synod.Client;
 public sealed class KeyTransaction
 {
     private readonly TxnRequest _request = new();
+    private readonly List<KeyCondition> _conditions = [];
+    private readonly List<KeyRange> _ranges = [];
+
+    /// <summary>The conditions, in the order in which a failed request reads their keys.</summary>
+    internal IReadOnlyList<KeyCondition> Conditions => _conditions;
+
+    /// <summary>The deletions that must leave locks alone. <see cref="ToRequest"/> lacks them.</summary>
+    internal IReadOnlyList<KeyRange> RangesWithoutLocks => _ranges;
 
     /// <summary>The keys must have this revision; 0 means that the key must not exist.</summary>
     /// <param name="key">The key.</param>
     /// <param name="revision">The <see cref="KeyEntry.Revision"/>.</param>
-    public KeyTransaction IfRevision(string key, long revision) => If(key, new Compare
-    {
-        Target = Compare.Types.CompareTarget.Mod,
-        ModRevision = revision,
-    });
+    public KeyTransaction IfRevision(string key, long revision) => If(
+        new KeyCondition(key, entry => (entry?.Revision ?? 0) == revision),
+        new Compare { Target = Compare.Types.CompareTarget.Mod, ModRevision = revision });
 
     /// <summary>The key must exist.</summary>
-    public KeyTransaction IfExists(string key) => If(key, new Compare
-    {
-        Target = Compare.Types.CompareTarget.Create,
-        Result = Compare.Types.CompareResult.Greater,
-        CreateRevision = 0,
-    });
+    public KeyTransaction IfExists(string key) => If(
+        new KeyCondition(key, static entry => entry is not null),
+        new Compare
+        {
+            Target = Compare.Types.CompareTarget.Create,
+            Result = Compare.Types.CompareResult.Greater,
+            CreateRevision = 0,
+        });
 
     /// <summary>The key must not exist.</summary>
     public KeyTransaction IfMissing(string key) => IfRevision(key, 0);
 
     /// <summary>The key must exist and have this value.</summary>
-    public KeyTransaction IfValue(string key, StoredValue value) => If(key, new Compare
+    public KeyTransaction IfValue(string key, StoredValue value)
     {
-        Target = Compare.Types.CompareTarget.Value,
-        Value = ByteString.CopyFrom(value.Bytes.Span),
-    });
+        var expected = ByteString.CopyFrom(value.Bytes.Span);
+        return If(
+            new KeyCondition(key, entry => entry is not null && entry.Value.Bytes.Span.SequenceEqual(expected.Span)),
+            new Compare { Target = Compare.Types.CompareTarget.Value, Value = expected });
+    }
 
     /// <summary>
-    /// This process must still have a lock or a leadership. The servers check it, so a holder that was suspended cannot
-    /// overwrite the changes of the next one.
+    /// This process must still have a lock or a leadership; otherwise the commit throws a
+    /// <see cref="LockLostException"/>. The servers check it, so a holder that was suspended cannot overwrite the
+    /// changes of the next one.
     /// </summary>
     /// <exception cref="ArgumentException">The lock does not come from a <see cref="SynodClient"/>.</exception>
     public KeyTransaction IfHeld(IHeldLock held) => held is Ownership ownership
@@ -50,15 +62,18 @@ public sealed class KeyTransaction
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>
     /// <param name="lease">A lease that deletes the key when it ends.</param>
-    public KeyTransaction Put(string key, StoredValue value, ILease? lease = null)
-    {
-        _request.Success.Add(new RequestOp { RequestPut = PutOf(key, value, lease?.Id ?? 0) });
-        return this;
-    }
+    /// <exception cref="ArgumentException">The key ends with the id of its lease, as that of a lock does.</exception>
+    public KeyTransaction Put(string key, StoredValue value, ILease? lease = null) =>
+        Put(LockKeys.RequireData(PutOf(key, value, lease?.Id ?? 0)));
 
     /// <summary>Deletes all keys of a range.</summary>
     public KeyTransaction Delete(KeyRange range)
     {
+        if (range.SkipsLocks)
+        {
+            _ranges.Add(range);
+            return this;
+        }
         _request.Success.Add(new RequestOp
         {
             RequestDeleteRange = new DeleteRangeRequest { Key = range.Key, RangeEnd = range.RangeEnd },
@@ -95,11 +110,22 @@ public sealed class KeyTransaction
         Lease = lease,
     };
 
-    internal KeyTransaction If(string key, Compare condition)
+    internal KeyTransaction Put(PutRequest put)
     {
-        condition.Key = ByteString.CopyFromUtf8(key);
-        _request.Compare.Add(condition);
-        _request.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = condition.Key } });
+        _request.Success.Add(new RequestOp { RequestPut = put });
+        return this;
+    }
+
+    internal KeyTransaction If(KeyCondition condition, params ReadOnlySpan<Compare> comparisons)
+    {
+        var key = ByteString.CopyFromUtf8(condition.Key);
+        foreach (var comparison in comparisons)
+        {
+            comparison.Key = key;
+            _request.Compare.Add(comparison);
+        }
+        _request.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = key } });
+        _conditions.Add(condition);
         return this;
     }
 }

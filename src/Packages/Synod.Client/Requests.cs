@@ -160,18 +160,14 @@ internal sealed class Requests(EtcdClient client, SynodClientOptions options)
     /// <summary>Refuses further requests. The owner then closes the connections, which ends the open ones.</summary>
     public void Close() => _isClosed = true;
 
-    /// <summary>The exception for applications.</summary>
-    public Exception Translate(EtcdException failure) => _isClosed
-        ? Closed()
-        : new SynodException(Explained(failure), failure)
-        {
-            IsOutcomeUnknown = failure.Outcome == RequestOutcome.Unknown,
-        };
+    /// <summary>The exception for applications, after a request that they can repeat without harm.</summary>
+    public Exception Translate(EtcdException failure) =>
+        _isClosed ? Closed() : new SynodException(Explained(failure), failure);
 
-    /// <summary>The result for applications.</summary>
-    public ChangeResult ResultOf(EtcdException failure) => failure.Outcome == RequestOutcome.NotDone
-        ? new NotDone(Explained(failure))
-        : new OutcomeUnknown(Explained(failure));
+    /// <summary>The exception for applications, after <see cref="ChangeAsync"/>.</summary>
+    public Exception TranslateChange(EtcdException failure) => failure.Outcome == RequestOutcome.Unknown
+        ? new SynodException(Explained(failure), failure) { IsOutcomeUnknown = true }
+        : Translate(failure);
 
     private static ObjectDisposedException Closed() => new(typeof(SynodClient).FullName);
 

@@ -87,7 +87,7 @@ public sealed class SynodClient : IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Gives up all leases, locks, elections and memberships of this client, and closes its connections. A change that
-    /// was sent ends as <see cref="OutcomeUnknown"/>. Other calls throw <see cref="ObjectDisposedException"/>.
+    /// was sent fails with an unknown outcome. Other calls throw <see cref="ObjectDisposedException"/>.
     /// </summary>
     public ValueTask DisposeAsync() => new(_disposed.Value);
 

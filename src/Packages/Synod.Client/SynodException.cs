@@ -1,7 +1,9 @@
 namespace Synod.Client;
 
-/// <summary>A request failed. The message is one line.</summary>
-public sealed class SynodException : Exception
+/// <summary>
+/// A request failed. It has changed nothing, unless it has <see cref="IsOutcomeUnknown"/>. The message is one line.
+/// </summary>
+public class SynodException : Exception
 {
     /// <summary>Describes a failed request.</summary>
     /// <param name="message">The reason.</param>
@@ -11,6 +13,8 @@ public sealed class SynodException : Exception
     {
     }
 
-    /// <summary>Whether a change may have been made all the same.</summary>
+    /// <summary>
+    /// Whether the change may have been made, or may still be made. Repeat it only if that is harmless.
+    /// </summary>
     public bool IsOutcomeUnknown { get; init; }
 }

@@ -28,7 +28,7 @@ internal sealed class GroupRequests(SynodNode node, string name)
     public static bool IsNotDone(Failure failure) => MayRetryCommand(failure)
         || failure is Failure.NotServing or Failure.NoSpace or Failure.LimitExceeded or Failure.NotAllowed;
 
-    public Task<(ChangeResult? Done, Failure? Failure)> ExecuteAsync(
+    public Task<(Done? Done, Failure? Failure)> ExecuteAsync(
         ReadOnlyMemory<byte> command, CancellationToken cancellationToken) => RetryAsync(
         command,
         static (machine, command) =>
@@ -143,10 +143,10 @@ internal sealed class GroupRequests(SynodNode node, string name)
 
     private sealed class Execution(ReadOnlyMemory<byte> command) : CommandRequest(command)
     {
-        private readonly TaskCompletionSource<(ChangeResult?, Failure?)> _ended =
+        private readonly TaskCompletionSource<(Done?, Failure?)> _ended =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<(ChangeResult? Done, Failure? Failure)> Ended => _ended.Task;
+        public Task<(Done? Done, Failure? Failure)> Ended => _ended.Task;
 
         public override void Applied(Outcome outcome, IStateMachine state) =>
             _ended.TrySetResult((new Done(0) { Answer = outcome.ToBytes() }, null));

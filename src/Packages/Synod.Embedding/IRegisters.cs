@@ -7,8 +7,8 @@ namespace Synod;
 /// election. <see cref="SynodNodeOptions.AddRegisters"/> turns them on. They are separate from <see cref="IKeys"/>.
 /// </summary>
 /// <remarks>
-/// A key has at most 16 KiB, and a value at most 1 MiB. A call throws a <see cref="SynodException"/> and changes
-/// nothing if it exceeds these limits, if the store is full, or if the key is the name of a held lock.
+/// A key has at most 16 KiB, and a value at most 1 MiB. A call that fails throws a <see cref="SynodException"/>, for
+/// example without a majority, in a full store, or if the key is the name of a held lock.
 /// </remarks>
 public interface IRegisters
 {
@@ -29,12 +29,12 @@ public interface IRegisters
     /// <param name="value">The value.</param>
     /// <param name="timeToLive">The time after which the key is deleted; null for never.</param>
     /// <param name="cancellationToken">Ends the wait. The change may still be made.</param>
-    Task<ChangeResult> PutAsync(
+    Task<Done> PutAsync(
         string key, StoredValue value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Writes a value if the key has not changed. Otherwise the result has <see cref="NotDone.IsConflict"/>, and the
-    /// present value with its version as <see cref="KeyEntry.Revision"/>.
+    /// Writes a value if the key has not changed. Otherwise the result is a <see cref="NotDone"/> with the present
+    /// value, which has its version as <see cref="KeyEntry.Revision"/>.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="expectedVersion">The version that is to be replaced; 0 if the key must not exist.</param>

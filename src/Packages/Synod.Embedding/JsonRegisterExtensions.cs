@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Synod.Client;
+using Synod.Leaderless;
 
 namespace Synod;
 
@@ -22,7 +23,7 @@ public static class JsonRegisterExtensions
     }
 
     /// <summary>Like <see cref="IRegisters.PutAsync"/>.</summary>
-    public static Task<ChangeResult> PutAsync<T>(
+    public static Task<Done> PutAsync<T>(
         this IRegisters registers, string key, T value, JsonTypeInfo<T> type, TimeSpan? timeToLive = null,
         CancellationToken cancellationToken = default)
     {
@@ -30,13 +31,27 @@ public static class JsonRegisterExtensions
         return registers.PutAsync(key, Write(value, type), timeToLive, cancellationToken);
     }
 
-    /// <summary>Like <see cref="IRegisters.CompareAndSetAsync"/>.</summary>
-    public static Task<ChangeResult> CompareAndSetAsync<T>(
+    /// <summary>Like <see cref="IRegisters.CompareAndSetAsync"/>. It first reads the value to replace.</summary>
+    /// <exception cref="JsonException">
+    /// The stored value does not have this type, or has a property that the change would lose. Nothing has changed.
+    /// </exception>
+    public static async Task<ChangeResult> CompareAndSetAsync<T>(
         this IRegisters registers, string key, long expectedVersion, T value, JsonTypeInfo<T> type,
         TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(registers);
-        return registers.CompareAndSetAsync(key, expectedVersion, Write(value, type), timeToLive, cancellationToken);
+        var written = Write(value, type);
+        if (expectedVersion > 0)
+        {
+            var present = await registers.GetAsync(key, cancellationToken).ConfigureAwait(false);
+            if (present?.Version != expectedVersion)
+            {
+                return CallResults.ConflictOf(key, present?.Value ?? default(StoredValue), present?.Version ?? 0);
+            }
+            ReadWhole(key, present.Value, type);
+        }
+        return await registers.CompareAndSetAsync(key, expectedVersion, written, timeToLive, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>

@@ -63,11 +63,9 @@ public sealed class Replicated<T>
     /// <summary>Applies a command on every member.</summary>
     /// <param name="command">The bytes of the command; they must not change afterwards.</param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
-    /// <returns>
-    /// A <see cref="Done"/> with the bytes of the command's <see cref="Outcome"/>, or what is known about the failure.
-    /// </returns>
-    public async Task<ChangeResult> ExecuteAsync(
-        ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    /// <returns>The bytes of the command's <see cref="Outcome"/>, as <see cref="Done.Answer"/>.</returns>
+    /// <exception cref="SynodException">The command was refused, or there was no answer in time.</exception>
+    public async Task<Done> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
         if (_typed.IsTyped)
         {
@@ -75,9 +73,10 @@ public sealed class Replicated<T>
             throw new InvalidOperationException($"The state machine {_requests.Name} takes an ICommand, not bytes.");
         }
         var (done, failure) = await _requests.ExecuteAsync(command, cancellationToken).ConfigureAwait(false);
-        return done ?? (GroupRequests.IsNotDone(failure!.Value)
-            ? new NotDone(_requests.ReasonOf(failure.Value))
-            : new OutcomeUnknown(_requests.ReasonOf(failure.Value)));
+        return done ?? throw new SynodException(_requests.ReasonOf(failure!.Value))
+        {
+            IsOutcomeUnknown = !GroupRequests.IsNotDone(failure.Value),
+        };
     }
 
     /// <summary>Reads the state, with every command that was done before this call.</summary>

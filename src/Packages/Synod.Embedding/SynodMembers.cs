@@ -34,13 +34,14 @@ public sealed class SynodMembers
     /// <param name="name">Its name.</param>
     /// <param name="url">Where the other members reach it, for example <c>http://10.0.0.4:2380</c>.</param>
     /// <param name="cancellationToken">Ends the wait. The member may still be added.</param>
-    public Task<ChangeResult> AddAsync(string name, string url, CancellationToken cancellationToken = default)
+    /// <exception cref="SynodException">The cluster refused the change, or did not answer in time.</exception>
+    public Task<Done> AddAsync(string name, string url, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(url);
         if (!_hasNetwork)
         {
-            return Task.FromResult<ChangeResult>(new NotDone(
+            return Task.FromException<Done>(new SynodException(
                 "other nodes cannot reach this one: it was started without Members, or in a test cluster"));
         }
         var request = new MemberAddRequest { Name = name, PeerURLs = { url } };
@@ -58,7 +59,8 @@ public sealed class SynodMembers
     /// </summary>
     /// <param name="name">Its name. A name that no member has is no error.</param>
     /// <param name="cancellationToken">Ends the wait. The member may still be removed.</param>
-    public Task<ChangeResult> RemoveAsync(string name, CancellationToken cancellationToken = default)
+    /// <exception cref="SynodException">The cluster refused the change, or did not answer in time.</exception>
+    public Task<Done> RemoveAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         return ChangeAsync(
@@ -73,7 +75,7 @@ public sealed class SynodMembers
     private static AsyncUnaryCall<MemberListResponse> List(CallInvoker invoker, CallOptions options) =>
         new Cluster.ClusterClient(invoker).MemberListAsync(new() { Linearizable = true }, options);
 
-    private async Task<ChangeResult> ChangeAsync(string name, Func<Member?, Task> change, CancellationToken ended)
+    private async Task<Done> ChangeAsync(string name, Func<Member?, Task> change, CancellationToken ended)
     {
         for (var waited = Stopwatch.StartNew(); ;)
         {
@@ -83,10 +85,6 @@ public sealed class SynodMembers
                 await change(present.Members.FirstOrDefault(member => member.Name == name)).ConfigureAwait(false);
                 return new Done(0);
             }
-            catch (SynodException unreadable)
-            {
-                return new NotDone(unreadable.Message);
-            }
             catch (EtcdException e) when (
                 e.Message.Contains("still in progress", StringComparison.Ordinal) && waited.Elapsed < _requests.Timeout)
             {
@@ -94,7 +92,7 @@ public sealed class SynodMembers
             }
             catch (EtcdException e)
             {
-                return _requests.ResultOf(e);
+                throw _requests.TranslateChange(e);
             }
         }
     }

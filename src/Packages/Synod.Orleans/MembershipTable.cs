@@ -97,7 +97,8 @@ internal sealed class MembershipTable(
                 var row = keys.RowOf(entry.SiloAddress);
                 var removal = new KeyTransaction().IfRevision(row, TableKeys.RevisionOf(etag))
                     .Delete(row).Delete(keys.HeartbeatOf(entry.SiloAddress));
-                IsDone(await client.Keys.CommitAsync(removal, cancellationToken).ConfigureAwait(false));
+                // A row that has changed meanwhile stays until the next cleanup.
+                await client.Keys.CommitAsync(removal, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -106,7 +107,7 @@ internal sealed class MembershipTable(
         string clusterId, CancellationToken cancellationToken = default)
     {
         var range = keys.Of(clusterId).All;
-        (await client.Keys.DeleteAsync(range, cancellationToken).ConfigureAwait(false)).EnsureDone();
+        await client.Keys.DeleteAsync(range, cancellationToken).ConfigureAwait(false);
     }
 
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) =>
@@ -134,20 +135,7 @@ internal sealed class MembershipTable(
         (entry.SuspectTimes ?? []).Select(static suspicion => suspicion.Item2)
             .Append(entry.StartTime).Append(entry.IAmAliveTime).Max();
 
-    /// <summary>
-    /// Whether a change was made. A condition that was not met is no error: Orleans reads the table and tries again.
-    /// </summary>
-    /// <exception cref="SynodException">No answer came in time.</exception>
-    private static bool IsDone(ChangeResult result)
-    {
-        if (result is NotDone { IsConflict: true })
-        {
-            return false;
-        }
-        result.EnsureDone();
-        return true;
-    }
-
+    /// <returns>False if a condition was not met. Orleans then reads the table and tries again.</returns>
     private async Task<bool> WriteRowAsync(
         MembershipEntry entry, long revision, TableVersion version, CancellationToken cancellationToken)
     {
@@ -161,7 +149,7 @@ internal sealed class MembershipTable(
         try
         {
             return (isOwn && _isAbandoned)
-                || IsDone(await client.Keys.CommitAsync(change, cancellationToken).ConfigureAwait(false));
+                || await client.Keys.CommitAsync(change, cancellationToken).ConfigureAwait(false) is Done;
         }
         catch (SynodException e) when (isOwn && MayAbandon(e))
         {

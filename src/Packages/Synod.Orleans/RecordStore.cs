@@ -69,31 +69,19 @@ internal sealed class RecordStore(IKeys keys)
         {
             return false;
         }
-        // A missing key would not show which of two callers has deleted it. A placeholder does.
-        var placeholder = StoredRecord.NewPlaceholder();
-        var result = await ReplaceAsync(key, revision, placeholder, cancellation).ConfigureAwait(false);
-        if (result is Done replaced)
+        try
         {
-            // This only frees space, so every outcome is acceptable, and a cancellation must not hide the success.
-            await RemoveAsync(key, replaced.Revision, CancellationToken.None).ConfigureAwait(false);
+            return await DeleteRevisionAsync(key, revision, cancellation).ConfigureAwait(false);
         }
-        else if (result is NotDone { IsConflict: false })
+        catch (SynodException e)
         {
-            // A full store refuses even a placeholder. Without this, grains could never free its space.
-            result = await RemoveAsync(key, revision, cancellation).ConfigureAwait(false);
+            throw FailureOf(e, $"the deletion of {key}");
         }
-        return RevisionOf(result, $"the deletion of {key}") is not null;
     }
 
-    /// <summary>Returns null after a conflict, and throws after any other failure.</summary>
-    private static long? RevisionOf(ChangeResult result, string change) => result switch
-    {
-        NotDone { IsConflict: true } => null,
-        NotDone refused => throw new OrleansException($"Synod has not stored {change}: {refused.Reason}"),
-        OutcomeUnknown unknown => throw new OrleansException(
-            $"It is unknown whether Synod has stored {change}, so read it again: {unknown.Reason}"),
-        _ => result.EnsureDone().Revision,
-    };
+    private static OrleansException FailureOf(SynodException failure, string change) => new(failure.IsOutcomeUnknown
+        ? $"It is unknown whether Synod has stored {change}, so read it again: {failure.Message}"
+        : $"Synod has not stored {change}: {failure.Message}");
 
     private static long? RevisionOfPlaceholder(KeyEntry entry) =>
         StoredRecord.Of(entry) is null ? entry.Revision : null;
@@ -129,35 +117,94 @@ internal sealed class RecordStore(IKeys keys)
             : result.EnsureDone().Revision;
     });
 
+    private async Task<bool> DeleteRevisionAsync(string key, long revision, CancellationToken cancellation)
+    {
+        long? replaced;
+        try
+        {
+            // A missing key would not show which of two callers has deleted it. A placeholder does.
+            replaced = await ReplaceAsync(key, revision, StoredRecord.NewPlaceholder(), cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (SynodException e) when (!e.IsOutcomeUnknown)
+        {
+            // A full store refuses even a placeholder. Without this, grains could never free its space.
+            return await RemoveAsync(key, revision, cancellation).ConfigureAwait(false) is Done;
+        }
+        if (replaced is not { } placeholder)
+        {
+            return false;
+        }
+        try
+        {
+            // A cancellation must not hide the success.
+            await RemoveAsync(key, placeholder, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (SynodException)
+        {
+            // The record is deleted. The placeholder only takes space, until the next write of the key uses it.
+        }
+        return true;
+    }
+
     private Task<ChangeResult> RemoveAsync(string key, long revision, CancellationToken cancellation) =>
         keys.CommitAsync(new KeyTransaction().IfRevision(key, revision).Delete(key), cancellation);
 
     /// <summary>Returns the new ETag; null if the key does not have this revision.</summary>
     private async Task<string?> StoreAsync(string key, long revision, byte[] value, CancellationToken cancellation)
     {
-        var result = await ReplaceAsync(key, revision, value, cancellation).ConfigureAwait(false);
-        return RevisionOf(result, $"the {value.Length} bytes of {key}") is { } written
-            ? StoredRecord.ETagOf(written)
-            : null;
+        try
+        {
+            return await ReplaceAsync(key, revision, value, cancellation).ConfigureAwait(false) is { } written
+                ? StoredRecord.ETagOf(written)
+                : null;
+        }
+        catch (SynodException e)
+        {
+            throw FailureOf(e, $"the {value.Length} bytes of {key}");
+        }
     }
 
     /// <summary>Repeats a conditional write while its outcome is unknown.</summary>
-    private async Task<ChangeResult> ReplaceAsync(
+    /// <returns>The new revision; null after a conflict.</returns>
+    /// <exception cref="SynodException">The first attempt has failed, and no later one shows its success.</exception>
+    private async Task<long?> ReplaceAsync(string key, long revision, StoredValue value, CancellationToken cancellation)
+    {
+        try
+        {
+            var result = await keys.CompareAndSetAsync(key, revision, value, cancellation).ConfigureAwait(false);
+            return (result as Done)?.Revision;
+        }
+        catch (SynodException e) when (e.IsOutcomeUnknown)
+        {
+            for (var attempt = 2; attempt <= AttemptsMax; attempt++)
+            {
+                if (await TryAgainAsync(key, revision, value, cancellation).ConfigureAwait(false) is { } written)
+                {
+                    return written;
+                }
+            }
+            throw;
+        }
+    }
+
+    /// <summary>Null if the outcome stays unknown. Another writer may have replaced an earlier attempt.</summary>
+    private async Task<long?> TryAgainAsync(
         string key, long revision, StoredValue value, CancellationToken cancellation)
     {
-        var first = await keys.CompareAndSetAsync(key, revision, value, cancellation).ConfigureAwait(false);
-        for (var attempt = 2; first is OutcomeUnknown && attempt <= AttemptsMax; attempt++)
+        try
         {
-            switch (await keys.CompareAndSetAsync(key, revision, value, cancellation).ConfigureAwait(false))
+            return await keys.CompareAndSetAsync(key, revision, value, cancellation).ConfigureAwait(false) switch
             {
-                case Done done:
-                    return done;
-                case NotDone { Current: [var current] } when current.Value == value:
-                    return new Done(current.Revision); // The value has the id of this write.
-                default:
-                    break; // The outcome stays unknown, because another writer may have replaced an earlier attempt.
-            }
+                Done done => done.Revision,
+                // The value has the id of this write.
+                NotDone { Current: [var current] } when current.Value == value => current.Revision,
+                _ => null,
+            };
         }
-        return first;
+        catch (SynodException)
+        {
+            return null; // Even a refusal says nothing about the earlier attempt.
+        }
     }
 }

@@ -56,7 +56,7 @@ internal sealed partial class ReminderTable(IKeys keys, string root, ILogger<Rem
         && await _records.DeleteAsync(KeyOf(grainId, reminderName), eTag, cancellationToken).ConfigureAwait(false);
 
     public async Task TestOnlyClearTable() =>
-        (await keys.DeleteAsync(KeyRange.Prefix(root)).ConfigureAwait(false)).EnsureDone();
+        await keys.DeleteAsync(KeyRange.Prefix(root)).ConfigureAwait(false);
 
     public Task<ReminderTableData> ReadRows(GrainId grainId) => ReadRows(grainId, CancellationToken.None);
 

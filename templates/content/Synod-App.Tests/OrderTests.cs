@@ -65,7 +65,7 @@ public sealed class OrderTests
         var shipping = http.PostAsync("/orders/1/ship", null);
         Assert.True(await carrier.Calls.WaitAsync(http.Timeout));
 
-        (await application.Services.GetRequiredService<IKeys>().DeleteAsync(KeyRange.Prefix("locks/"))).EnsureDone();
+        await application.Services.GetRequiredService<IKeys>().DeleteAsync(KeyRange.Prefix("locks/").WithLocks());
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await shipping).StatusCode);
         Assert.Equal(new OrderRow("pen", IsShipped: false), await http.GetFromJsonAsync<OrderRow>("/orders/1"));

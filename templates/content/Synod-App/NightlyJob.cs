@@ -14,6 +14,6 @@ public sealed class NightlyJob(Replicated<OrderState> orders, IKeys keys) : ISch
 
         // With IfHeld, a run that was suspended cannot overwrite the report of a later one.
         var report = new KeyTransaction().IfHeld(run.Lock).Put(Key, $"orders: {count}, counted by {run.Id}");
-        (await keys.CommitAsync(report, cancellationToken)).EnsureDone();
+        await keys.CommitAsync(report, cancellationToken);
     }
 }

@@ -16,7 +16,7 @@ public sealed class ReportJob(SynodNode node, Replicated<OrderState> orders, IKe
 
             // With IfHeld, a former leader that was suspended cannot overwrite the report of its successor.
             var report = new KeyTransaction().IfHeld(leadership).Put(Key, $"orders: {count}, counted by {node.Name}");
-            (await keys.CommitAsync(report, stoppingToken)).EnsureDone();
+            await keys.CommitAsync(report, stoppingToken);
             await Task.Delay(TimeSpan.FromSeconds(2), stoppingToken);
         }
     }

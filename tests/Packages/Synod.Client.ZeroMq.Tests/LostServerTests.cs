@@ -35,9 +35,44 @@ public sealed class LostServerTests
         });
         await using var client = new ZeroMqClient(server.Url);
         var refusal = await Assert.ThrowsAsync<RefusedException>(() => client.PutAsync("a", "b"));
-        Assert.True(refusal.IsUnknown);
+        Assert.True(refusal.IsOutcomeUnknown);
         Assert.Equal(7, await client.PutAsync("a", "b"));
         Assert.Equal(2, puts);
+    }
+
+    /// <summary>The server ends the connection for "lost". The last answer repeats.</summary>
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData("put", "not-done/retry", "timeout", false)]
+    [InlineData("put", "unknown/timeout not-done/retry", "timeout", true)]
+    [InlineData("put", "lost", "timeout", true)]
+    [InlineData("get", "lost", "timeout", false)]
+    [InlineData("put", "not-done/retry not-done/limit", "limit", false)]
+    [InlineData("put", "lost not-done/limit", "limit", true)]
+    [InlineData("put", "lost not-done/denied", "denied", true)]
+    [InlineData("cas", "lost not-done/conflict", "conflict", false)]
+    public async Task A_failure_says_whether_any_attempt_may_have_run(
+        string command, string answers, string reason, bool isUnknown)
+    {
+        var left = new Queue<string>(answers.Split(' '));
+        await using var server = new ScriptedServer(async (request, send) =>
+        {
+            var answer = request[0] != command ? "done" : left.Count > 1 ? left.Dequeue() : left.Peek();
+            if (answer == "lost")
+            {
+                return false;
+            }
+            await send(answer.Split('/') is [var status, var word] ? Refusal(request, status, word) : Done(request, 1));
+            return true;
+        });
+        await using var client = new ZeroMqClient(server.Url)
+        {
+            RequestTimeout = reason == "timeout" ? TimeSpan.FromSeconds(1) : Patience,
+        };
+
+        var failure = await Assert.ThrowsAsync<RefusedException>(() => client.CallAsync(command, ["a"]));
+
+        Assert.Equal((reason, isUnknown), (failure.Reason, failure.IsOutcomeUnknown));
     }
 
     /// <summary>

@@ -62,7 +62,7 @@ public sealed class SynchronizationTests : IAsyncLifetime
         var (released, deleted) = (await On(0).AcquireLockAsync("one"), await On(0).AcquireLockAsync("other"));
         var token = released.HandleLostToken;
         await released.DisposeAsync();
-        (await _cluster.Client.Keys.DeleteAsync(Client.KeyRange.All)).EnsureDone();
+        (await _cluster.Client.Keys.DeleteAsync(Client.KeyRange.All.WithLocks())).EnsureDone();
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Patience, deleted.HandleLostToken));
         Assert.False(token.IsCancellationRequested);
     }

@@ -49,7 +49,7 @@ public sealed class BusyApplicationTests : FaultyClientTests
     {
         var held = await Healthy.Locks.AcquireAsync("job");
         var lost = OnBlockedThread(() => held.Lost);
-        (await Healthy.Keys.DeleteAsync(KeyRange.All)).EnsureDone();
+        (await Healthy.Keys.DeleteAsync(KeyRange.All.WithLocks())).EnsureDone();
         await Waiting.UntilAsync(() => Task.FromResult(lost.IsCancellationRequested));
     }
 

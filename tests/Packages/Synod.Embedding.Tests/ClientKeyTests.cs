@@ -21,7 +21,6 @@ public sealed class ClientKeyTests : IAsyncLifetime
         var read = (await Keys.GetAsync("stock"))!;
         Assert.IsType<Done>(await Keys.CompareAndSetAsync("stock", read.Revision, "4"));
         var conflict = Assert.IsType<NotDone>(await Keys.CompareAndSetAsync("stock", read.Revision, "3"));
-        Assert.True(conflict.IsConflict);
         Assert.Equal("4", Assert.Single(conflict.Current).Value.ToString());
         Assert.Throws<SynodException>(() => conflict.EnsureDone());
     }
@@ -33,7 +32,7 @@ public sealed class ClientKeyTests : IAsyncLifetime
         Random.Shared.NextBytes(value);
         (await Keys.PutAsync("long", value, Waiting.Deadline)).EnsureDone();
         Assert.Equal(value, (await Keys.GetAsync("long", Waiting.Deadline))!.Value.Bytes.ToArray());
-        Assert.IsType<NotDone>(await Keys.PutAsync("longer", new byte[1 << 21], Waiting.Deadline));
+        await Failing.RefusedAsync(Keys.PutAsync("longer", new byte[1 << 21], Waiting.Deadline));
     }
 
     [Fact]
@@ -98,8 +97,9 @@ public sealed class ClientKeyTests : IAsyncLifetime
         (await cluster.Client.Keys.PutAsync("key", "1")).EnsureDone();
         await cluster.StopAsync(1);
         await cluster.StopAsync(2);
-        Assert.IsNotType<Done>(await cluster.Nodes[0].Keys.PutAsync("key", "2"));
+        await Assert.ThrowsAsync<SynodException>(() => cluster.Nodes[0].Keys.PutAsync("key", "2"));
         var error = await Assert.ThrowsAsync<SynodException>(() => cluster.Nodes[0].Keys.GetAsync("key"));
+        Assert.False(error.IsOutcomeUnknown);
         Assert.Contains(
             "n2 (http://127.0.0.1:2), n3 (http://127.0.0.1:3) cannot be reached", error.Message,
             StringComparison.Ordinal);

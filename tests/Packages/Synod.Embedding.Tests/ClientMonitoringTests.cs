@@ -51,8 +51,10 @@ public sealed class ClientMonitoringTests : FaultyClientTests
         });
         meters.Start();
         await Connect(call => call.PassAsync()).Keys.PutAsync("key", "1");
-        await Connect(call => call.FailAsync(StatusCode.InvalidArgument, "refused")).Keys.PutAsync("key", "2");
-        await Connect(call => call.FailAsync(StatusCode.Internal, "failed")).Keys.PutAsync("key", "3");
+        await Failing.RefusedAsync(
+            Connect(call => call.FailAsync(StatusCode.InvalidArgument, "refused")).Keys.PutAsync("key", "2"));
+        await Failing.UnknownAsync(
+            Connect(call => call.FailAsync(StatusCode.Internal, "failed")).Keys.PutAsync("key", "3"));
         Assert.Equal<object?>(["done", "not_done", "unknown"], traced);
         Assert.Equal<object?>(["done", "not_done", "unknown"], measured);
     }

@@ -53,7 +53,7 @@ public sealed class CoordinationTests : IAsyncLifetime
         using var impatient = new CancellationTokenSource();
         var waiting = _cluster.Nodes[1].Locks.AcquireAsync("job", impatient.Token);
         await Waiting.UntilAsync(async () =>
-            (await _cluster.Client.Keys.ListAsync(KeyRange.Prefix("job/"))).Entries.Count == 2);
+            (await _cluster.Client.Keys.ListAsync(KeyRange.Prefix("job/").WithLocks())).Entries.Count == 2);
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await held.DisposeAsync();
@@ -109,7 +109,7 @@ public sealed class CoordinationTests : IAsyncLifetime
         await using var leadership = await second;
         await observing;
         Assert.Equal(["a", "a2", "b"], observed);
-        Assert.IsType<NotDone>(await first.ProclaimAsync("a3"));
+        await Assert.ThrowsAsync<LockLostException>(() => first.ProclaimAsync("a3"));
         Assert.Equal("b", (await _cluster.Client.Elections.GetLeaderAsync("primary"))!.Value.ToString());
     }
 

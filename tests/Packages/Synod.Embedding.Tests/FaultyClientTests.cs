@@ -46,7 +46,7 @@ public abstract class FaultyClientTests : IAsyncLifetime
 
     /// <summary>Waits until this many keys have the prefix.</summary>
     protected Task KeysAsync(string prefix, int count) => Waiting.UntilAsync(
-        async () => (await Healthy.Keys.ListAsync(KeyRange.Prefix(prefix))).Entries.Count == count);
+        async () => (await Healthy.Keys.ListAsync(KeyRange.Prefix(prefix).WithLocks())).Entries.Count == count);
 
     /// <summary>Discards all changes so far from the history.</summary>
     protected async Task CompactAsync()

@@ -37,7 +37,7 @@ public sealed class FullStoreTests
         {
             await cache.SetAsync($"{i}", Value, new());
         }
-        var kept = await cluster.Client.Keys.ListAsync(KeyRange.All);
+        var kept = await cluster.Client.Keys.ListAsync(KeyRange.All.WithLocks());
         Assert.Equal(["cache/3", "cache/4"], kept.Entries.Select(entry => entry.Key));
     }
 
@@ -63,10 +63,11 @@ public sealed class FullStoreTests
         using var logged = new LoggedExceptions();
         using var loggers = new LoggerFactory([logged]);
         await using var cluster = await StartAsync(loggers);
-        ChangeResult? last = null;
-        await Waiting.UntilAsync(
-            async () => (last = await cluster.Client.Keys.PutAsync($"{Guid.NewGuid()}", Value)) is NotDone);
-        Assert.StartsWith("the store or its disk is full", ((NotDone)last!).Reason, StringComparison.Ordinal);
+        SynodException? last = null;
+        await Waiting.UntilAsync(async () =>
+            (last = await Failing.FailureOfAsync(cluster.Client.Keys.PutAsync($"{Guid.NewGuid()}", Value)))
+            is { IsOutcomeUnknown: false });
+        Assert.StartsWith("the store or its disk is full", last!.Message, StringComparison.Ordinal);
         await logged.WaitForAsync("with a larger StoreBytesMax ");
     }
 

@@ -182,7 +182,7 @@ public sealed class HostedServiceTests : IDisposable
     {
         _node.AddStateMachine<Counter>("counter");
         await StartAsync();
-        await Get<Replicated<Counter>>().ExecuteAsync(Counter.Add(-1));
+        await Assert.ThrowsAsync<SynodException>(() => Get<Replicated<Counter>>().ExecuteAsync(Counter.Add(-1)));
         await Waiting.UntilAsync(async () => (await Get<HealthCheckService>().CheckHealthAsync()).Entries["synod"]
             .Description?.Contains("counter has stopped", StringComparison.Ordinal) == true);
     }
@@ -287,7 +287,8 @@ public sealed class HostedServiceTests : IDisposable
         Assert.Empty(first.GetAllElements()); // It does not wait for itself.
         var second = Task.Run(Create().GetAllElements);
         await Waiting.UntilAsync(async () =>
-            second.IsCompleted || (await Get<IKeys>().ListAsync(KeyRange.Prefix("keys/"))).Entries.Count == 2);
+            second.IsCompleted
+            || (await Get<IKeys>().ListAsync(KeyRange.Prefix("keys/").WithLocks())).Entries.Count == 2);
         first.StoreElement(new XElement("key"), "first");
         Assert.Single(await second.WaitAsync(Waiting.Deadline));
     }
@@ -315,7 +316,7 @@ public sealed class HostedServiceTests : IDisposable
         var before = first.GetAllElements().Count;
         var second = Task.Run(Create().GetAllElements);
         await Waiting.UntilAsync(async () => second.IsCompleted
-            || (await Get<IKeys>().ListAsync(KeyRange.Prefix("keys/"))).Entries.Count == before + 2);
+            || (await Get<IKeys>().ListAsync(KeyRange.Prefix("keys/").WithLocks())).Entries.Count == before + 2);
         Assert.False(second.IsCompleted, "both instances would create a key");
         first.StoreElement(new XElement("key"), "successor");
         Assert.Equal(before + 1, (await second.WaitAsync(Waiting.Deadline)).Count);
@@ -333,7 +334,7 @@ public sealed class HostedServiceTests : IDisposable
     {
         await StartAsync();
         await _logged.WaitForAsync("no Members are set");
-        Assert.IsType<NotDone>(await Get<SynodNode>().Members.AddAsync("n2", "http://127.0.0.1:2"));
+        await Failing.RefusedAsync(Get<SynodNode>().Members.AddAsync("n2", "http://127.0.0.1:2"));
     }
 
     private Task StartAsync() => (_host = _builder.Build()).StartAsync();

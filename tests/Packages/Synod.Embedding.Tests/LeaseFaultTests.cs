@@ -77,7 +77,7 @@ public sealed class LeaseFaultTests : FaultyClientTests
     {
         var first = Healthy.Barriers.ArriveAsync("start", 2, Waiting.Deadline);
         await KeysAsync("start/", 1);
-        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("start/"))).EnsureDone();
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("start/").WithLocks())).EnsureDone();
         await Task.WhenAll(first, Healthy.Barriers.ArriveAsync("start", 2, Waiting.Deadline));
     }
 }

@@ -18,22 +18,22 @@ public sealed class LongWriteTests
         for (var i = 0; i < 41; i++)
         {
             var keys = cluster.Nodes[i % 2].Keys;
-            while (await (i < 30 ? keys.PutAsync(KeyAt(i), "", lease) : keys.PutAsync(KeyAt(i), "")) is var result
-                && result is not Done)
+            while (await Failing.FailureOfAsync(
+                i < 30 ? keys.PutAsync(KeyAt(i), "", lease) : keys.PutAsync(KeyAt(i), "")) is { } failure)
             {
-                Assert.IsNotType<NotDone>(result); // The leader may have stopped.
+                Assert.True(failure.IsOutcomeUnknown, failure.Message); // The leader may have stopped.
             }
         }
         await cluster.RestartAsync(2);
         foreach (var node in cluster.Nodes.Reverse())
         {
-            AssertRefused(await node.Keys.DeleteAsync(KeyRange.Prefix("k")));
-            AssertRefused(await node.Keys.PutAsync("more", "", lease));
+            await AssertRefusedAsync(node.Keys.DeleteAsync(KeyRange.Prefix("k")));
+            await AssertRefusedAsync(node.Keys.PutAsync("more", "", lease));
         }
         await lease.DisposeAsync();
         (await cluster.Nodes[2].Keys.DeleteAsync(KeyRange.Prefix("k"))).EnsureDone();
 
-        static void AssertRefused(ChangeResult result) =>
-            Assert.Contains("--refuse-long-writes", Assert.IsType<NotDone>(result).Reason, StringComparison.Ordinal);
+        static async Task AssertRefusedAsync(Task change) =>
+            Assert.Contains("--refuse-long-writes", await Failing.RefusedAsync(change), StringComparison.Ordinal);
     }
 }

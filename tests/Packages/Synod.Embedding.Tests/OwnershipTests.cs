@@ -12,7 +12,7 @@ public sealed class OwnershipTests : FaultyClientTests
     {
         var (held, other) = (await Healthy.Locks.AcquireAsync("orders/42"), await Healthy.Locks.AcquireAsync("job"));
         Assert.False(held.Lost.IsCancellationRequested);
-        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("orders/"))).EnsureDone();
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("orders/").WithLocks())).EnsureDone();
         await Waiting.UntilAsync(() => Task.FromResult(held.Lost.IsCancellationRequested));
         Assert.False(other.Lost.IsCancellationRequested);
     }
@@ -33,7 +33,7 @@ public sealed class OwnershipTests : FaultyClientTests
             _ => (await Healthy.Queue.TryEnterAsync(
                 "job", default, kind == "reader" ? OwnershipMode.Reader : new(2), TimeSpan.Zero, default))!,
         };
-        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/").WithLocks())).EnsureDone();
         await Waiting.UntilAsync(() => Task.FromResult(((Ownership)held).Place.Lost.IsCancellationRequested));
         Assert.True(held.Lost.IsCancellationRequested);
     }
@@ -44,7 +44,7 @@ public sealed class OwnershipTests : FaultyClientTests
         var compacted = new TaskCompletionSource();
         var client = Connect(call => call.Method == "Watch" ? call.PassAfterAsync(compacted.Task) : call.PassAsync());
         var lost = (await client.Locks.AcquireAsync("job")).Lost;
-        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/").WithLocks())).EnsureDone();
         await CompactAsync();
         compacted.SetResult();
         await Waiting.UntilAsync(() => Task.FromResult(lost.IsCancellationRequested));
@@ -83,7 +83,7 @@ public sealed class OwnershipTests : FaultyClientTests
     {
         await using var lease = await Healthy.Leases.GrantAsync(TimeSpan.FromMinutes(5));
         var key = string.Format(CultureInfo.InvariantCulture, form, lease.Id);
-        (await Healthy.Keys.PutAsync(key, "", lease)).EnsureDone();
+        await Healthy.Keys.CommitAsync(new KeyTransaction().Put(KeyTransaction.PutOf(key, "", lease.Id)));
         Assert.Equal(holds, await Healthy.Locks.TryAcquireAsync("job") is null);
     }
 
@@ -123,10 +123,11 @@ public sealed class OwnershipTests : FaultyClientTests
     public async Task Only_the_present_holder_makes_a_change_that_requires_the_lock()
     {
         var old = await Healthy.Locks.AcquireAsync("job");
-        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        (await Healthy.Keys.DeleteAsync(KeyRange.Prefix("job/").WithLocks())).EnsureDone();
         var next = await Healthy.Locks.AcquireAsync("job");
         Assert.IsType<Done>(await Healthy.Keys.CommitAsync(new KeyTransaction().IfHeld(next).Put("key", "next")));
-        Assert.IsType<NotDone>(await Healthy.Keys.CommitAsync(new KeyTransaction().IfHeld(old).Put("key", "old")));
+        await Assert.ThrowsAsync<LockLostException>(
+            () => Healthy.Keys.CommitAsync(new KeyTransaction().IfHeld(old).Put("key", "old")));
     }
 
     [Fact]

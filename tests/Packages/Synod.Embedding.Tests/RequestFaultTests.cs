@@ -12,7 +12,7 @@ public sealed class RequestFaultTests : FaultyClientTests
         var client = Connect(call => call.Server == "a"
             ? call.FailAsync(StatusCode.Unavailable, "etcdserver: request timed out")
             : call.PassAsync());
-        Assert.IsType<OutcomeUnknown>(await client.Keys.PutAsync("key", "1"));
+        await Failing.UnknownAsync(client.Keys.PutAsync("key", "1"));
         Assert.Null(await Healthy.Keys.GetAsync("key"));
         Assert.IsType<Done>(await client.Keys.PutAsync("key", "2"));
     }
@@ -49,7 +49,7 @@ public sealed class RequestFaultTests : FaultyClientTests
     {
         var client = Connect(call => call.FailAsync(
             StatusCode.ResourceExhausted, "etcdserver: the request was carried out, but its answer is too large"));
-        Assert.IsType<OutcomeUnknown>(await client.Keys.PutAsync("key", "1"));
+        await Failing.UnknownAsync(client.Keys.PutAsync("key", "1"));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class RequestFaultTests : FaultyClientTests
             await call.PassAsync();
             return await call.FailAsync(StatusCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded");
         });
-        Assert.IsType<OutcomeUnknown>(await client.Keys.PutAsync("key", "1"));
+        await Failing.UnknownAsync(client.Keys.PutAsync("key", "1"));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class RequestFaultTests : FaultyClientTests
         ];
         await Waiting.UntilAsync(() => Task.FromResult(watches == 3 && puts == 1));
         await client.DisposeAsync();
-        Assert.IsType<OutcomeUnknown>(await change);
+        await Failing.UnknownAsync(change);
         foreach (var wait in waits.Append(client.Keys.GetAsync("key")))
         {
             var error = await Assert.ThrowsAsync<ObjectDisposedException>(() => wait.WaitAsync(Waiting.Deadline));

@@ -40,10 +40,10 @@ public sealed class StateMachineTests : IAsyncLifetime
         await using var cluster = await SynodTestCluster.StartAsync(1, static options =>
             options.AddStateMachine<Counter>("counter").AddStateMachine<Counter>("other"));
         var counter = cluster.Nodes[0].StateMachine<Counter>("counter");
-        Assert.IsNotType<Done>(await counter.ExecuteAsync(Counter.Add(-1), Waiting.Deadline));
-        var refused = Assert.IsType<NotDone>(await counter.ExecuteAsync(Counter.Add(1), Waiting.Deadline));
-        Assert.Contains("the state machine counter has stopped", refused.Reason, StringComparison.Ordinal);
-        Assert.Contains("a bug of the application", refused.Reason, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<SynodException>(() => counter.ExecuteAsync(Counter.Add(-1), Waiting.Deadline));
+        var refused = await Failing.RefusedAsync(counter.ExecuteAsync(Counter.Add(1), Waiting.Deadline));
+        Assert.Contains("the state machine counter has stopped", refused, StringComparison.Ordinal);
+        Assert.Contains("a bug of the application", refused, StringComparison.Ordinal);
         (await cluster.Nodes[0].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(1))).EnsureDone();
         (await cluster.Nodes[0].Keys.PutAsync("key", "value")).EnsureDone();
     }
@@ -52,7 +52,7 @@ public sealed class StateMachineTests : IAsyncLifetime
     public async Task An_applied_command_without_an_answer_is_not_reported_as_not_done()
     {
         var counter = _cluster.Nodes[0].StateMachine<Counter>("counter");
-        Assert.IsType<OutcomeUnknown>(await counter.ExecuteAsync(Counter.Add(Counter.Unencodable)));
+        await Failing.UnknownAsync(counter.ExecuteAsync(Counter.Add(Counter.Unencodable)));
         Assert.Equal(Counter.Unencodable, await counter.ReadAsync(state => state.Total));
     }
 
@@ -79,9 +79,9 @@ public sealed class StateMachineTests : IAsyncLifetime
         });
         await Waiting.UntilAsync(() => Task.FromResult(
             cluster.Nodes[2].StateMachineProblem?.Contains("same order", StringComparison.Ordinal) == true));
-        var refused = Assert.IsType<NotDone>(
-            await cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(1)));
-        Assert.Contains("number 1 is other here, but counter on n", refused.Reason, StringComparison.Ordinal);
+        var refused = await Failing.RefusedAsync(
+            cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(1)));
+        Assert.Contains("number 1 is other here, but counter on n", refused, StringComparison.Ordinal);
         wrong = "";
         await cluster.RestartAsync(2);
         (await cluster.Nodes[2].StateMachine<Counter>("other").ExecuteAsync(Counter.Add(2))).EnsureDone();
@@ -108,7 +108,8 @@ public sealed class StateMachineTests : IAsyncLifetime
         {
             (await counter.ExecuteAsync(default)).EnsureDone();
             (await counter.ExecuteAsync(new byte[2 << 20])).EnsureDone();
-            Assert.Equal(new NotDone("the command is too long"), await counter.ExecuteAsync(new byte[9 << 20]));
+            Assert.Equal(
+                "the command is too long", await Failing.RefusedAsync(counter.ExecuteAsync(new byte[9 << 20])));
             (await counter.ExecuteAsync(Counter.Add(1))).EnsureDone();
         }
     }

@@ -30,7 +30,7 @@ public sealed class SynchronizationContextTests
         var lost = context.Call(() => held.Lost);
         await using var member = await client.Groups.JoinAsync("group", "one", "");
         Assert.True(await change && await joined);
-        (await client.Keys.DeleteAsync(KeyRange.Prefix("job/"))).EnsureDone();
+        (await client.Keys.DeleteAsync(KeyRange.Prefix("job/").WithLocks())).EnsureDone();
         await Waiting.UntilAsync(() => Task.FromResult(lost.IsCancellationRequested));
         Assert.Equal(0, context.Posts);
     }

@@ -157,10 +157,8 @@ public sealed class SynodNodeTests : IDisposable
         {
             while (true)
             {
-                var result = i % 2 == 0
-                    ? await node.Keys.PutAsync($"key{i}", "value")
-                    : await counter.ExecuteAsync(Counter.Add(1));
-                if (result is not Done)
+                var change = i % 2 == 0 ? node.Keys.PutAsync($"key{i}", "value") : counter.ExecuteAsync(Counter.Add(1));
+                if (await Failing.FailureOfAsync(change) is not null)
                 {
                     return;
                 }
@@ -234,7 +232,7 @@ public sealed class SynodNodeTests : IDisposable
         (await n1.StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(7))).EnsureDone();
         (await n1.Members.AddAsync("n2", second!)).EnsureDone();
         (await n1.Members.AddAsync("n2", second!)).EnsureDone();
-        Assert.Equal(new NotDone("another member has this URL"), await n1.Members.AddAsync("n3", second!));
+        Assert.Equal("another member has this URL", await Failing.RefusedAsync(n1.Members.AddAsync("n3", second!)));
         await using var n2 = await SynodNode.StartAsync(all[1]);
         (await n2.Members.AddAsync("n3", third!)).EnsureDone();
         await using (var lost = await SynodNode.StartAsync(all[2]))
@@ -244,10 +242,10 @@ public sealed class SynodNodeTests : IDisposable
         Directory.Delete(all[2].DataDirectory!, recursive: true);
         await using var n3 = await SynodNode.StartAsync(all[2]);
         await AllVoteAsync(n3);
-        await Waiting.UntilAsync(async () => await n2.Members.RemoveAsync("n1") is Done);
+        await Waiting.UntilAsync(async () => await Failing.FailureOfAsync(n2.Members.RemoveAsync("n1")) is null);
         await Waiting.UntilAsync(
             () => Task.FromResult(n1.Problem?.Contains("Members.AddAsync", StringComparison.Ordinal) == true));
-        Assert.IsType<NotDone>(await n1.StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1)));
+        await Failing.RefusedAsync(n1.StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1)));
         Assert.Equal(["n2", "n3"], (await n3.Members.ListAsync()).Select(member => member.Name));
         Assert.Equal(7, await n3.StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
     }
@@ -279,7 +277,7 @@ public sealed class SynodNodeTests : IDisposable
         await member.OpenAsync(Waiting.Deadline);
 
         await Waiting.UntilAsync(() => Task.FromResult(wiped.Problem?.Contains("has stopped") == true));
-        Assert.IsType<NotDone>(await counter.ExecuteAsync(Counter.Add(1)));
+        await Failing.RefusedAsync(counter.ExecuteAsync(Counter.Add(1)));
     }
 
     private static Task AllVoteAsync(SynodNode node) => Waiting.UntilAsync(

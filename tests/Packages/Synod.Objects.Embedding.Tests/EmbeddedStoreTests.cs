@@ -54,9 +54,10 @@ public sealed class EmbeddedStoreTests
         {
             (await cluster.Client.Keys.PutAsync($"k{i}{new string('x', 1_400_000)}", "")).EnsureDone();
         }
-        var result = await cluster.Client.Keys.DeleteAsync(Synod.Client.KeyRange.Prefix("k"));
-        Assert.Contains(
-            "--refuse-long-writes", Assert.IsType<Synod.Client.NotDone>(result).Reason, StringComparison.Ordinal);
+        var ofKeys = await Assert.ThrowsAsync<Synod.Client.SynodException>(
+            () => cluster.Client.Keys.DeleteAsync(Synod.Client.KeyRange.Prefix("k")));
+        Assert.False(ofKeys.IsOutcomeUnknown);
+        Assert.Contains("--refuse-long-writes", ofKeys.Message, StringComparison.Ordinal);
     }
 
     private static Task CreateAccountsAsync(ObjectStore<Bank> store) => store.WriteAsync(async bank =>

@@ -48,13 +48,13 @@ internal sealed class FaultyKeys(IKeys real) : IKeys
     public Task<ChangeResult> CommitAsync(KeyTransaction transaction, CancellationToken cancellationToken) =>
         SendAsync(() => real.CommitAsync(transaction, cancellationToken), RemovalFaults);
 
-    public Task<ChangeResult> DeleteAsync(KeyRange range, CancellationToken cancellationToken) =>
+    public Task<Done> DeleteAsync(KeyRange range, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    public Task<ChangeResult> PutAsync(string key, StoredValue value, CancellationToken cancellationToken) =>
+    public Task<Done> PutAsync(string key, StoredValue value, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
-    public Task<ChangeResult> PutAsync(
+    public Task<Done> PutAsync(
         string key, StoredValue value, ILease lease, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
@@ -69,6 +69,6 @@ internal sealed class FaultyKeys(IKeys real) : IKeys
             return await send();
         }
         await fault(send);
-        return new OutcomeUnknown("no answer");
+        throw new SynodException("no answer") { IsOutcomeUnknown = true };
     }
 }

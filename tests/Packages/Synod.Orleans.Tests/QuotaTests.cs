@@ -128,9 +128,13 @@ public sealed class QuotaTests : IAsyncLifetime
         await Task.WhenAll(client.Barriers.ArriveAsync("start", 2), client.Barriers.ArriveAsync("start", 2));
 
         var progress = new KeyTransaction().IfHeld(held).Put("progress", "1");
-        Assert.IsType<NotDone>(await client.Keys.CommitAsync(progress));
+        Assert.False(
+            (await Assert.ThrowsAsync<SynodException>(() => client.Keys.CommitAsync(progress)))
+            .IsOutcomeUnknown);
         Assert.IsType<Done>(await client.Keys.CommitAsync(progress.UseReserve("progress")));
-        Assert.IsType<NotDone>(await client.Keys.CommitAsync(progress.Put("long", Content)));
+        Assert.False(
+            (await Assert.ThrowsAsync<SynodException>(() => client.Keys.CommitAsync(progress.Put("long", Content))))
+            .IsOutcomeUnknown);
     }
 
     private async Task<string> WriteAsync(string key, string? etag = null) =>

@@ -38,7 +38,7 @@ internal sealed class NuGetClients(int nodes)
     /// <summary>Whether an exception says that the node cannot serve at the moment.</summary>
     public static bool IsTemporary(Exception e) =>
         e is RpcException or RedisException or AmazonServiceException or HttpRequestException or IOException
-            or SocketException or TimeoutException;
+            or SocketException or TimeoutException or RefusedException { Reason: "timeout" };
 
     public string[] FlagsOf(NodeUnderTest node) =>
     [

@@ -92,7 +92,7 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
                 print("lost")
             """, ZeroMqUrl);
         await program.WaitForLinesAsync(1);
-        (await _clients.Client.Keys.DeleteAsync(KeyRange.Prefix("locks/"))).EnsureDone();
+        (await _clients.Client.Keys.DeleteAsync(KeyRange.Prefix("locks/").WithLocks())).EnsureDone();
         Assert.Equal(["False", "lost"], await program.EndAsync());
     }
 
@@ -109,7 +109,8 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
         if (mustWait)
         {
             await TestCluster.WaitAsync($"{name} is in the queue", async () => acquiring.IsCompleted
-                || (await _clients.Client.Keys.ListAsync(KeyRange.Prefix(name + "/"))).Entries.Count == 2);
+                || (await _clients.Client.Keys.ListAsync(KeyRange.Prefix(name + "/").WithLocks()))
+                    .Entries.Count == 2);
             // The refusal of a third client takes a while, in which a client that does not wait gets its answer.
             var (third, lease) = (_clients.NewZeroMq(), await _clients.GrantAsync());
             var refusal = await Record.ExceptionAsync(() => third.CallAsync("lock", [name, lease]));

@@ -11,10 +11,24 @@ internal static partial class ReleasedPrograms
     private const string SampleTests = "tests/Synod.Samples.Tests";
 
     /// <summary>
-    /// The edits that the changelog asks of users, such as <c>("OldName", "NewName")</c>. It must show each old text.
-    /// Empty this list with each release.
+    /// The edits that the changelog asks of users. It must show each old code, and an edit replaces the statements
+    /// around that code. Empty this list with each release.
     /// </summary>
-    private static readonly (string Old, string New)[] UpgradeSteps = [];
+    private static readonly (string Code, string Old, string New)[] UpgradeSteps =
+    [
+        (
+            "result is OutcomeUnknown",
+            "result = await map.ExecuteAsync(command);\n    }\n    while (result is OutcomeUnknown);",
+            "try { result = await map.ExecuteAsync(command); }"
+            + " catch (SynodException e) when (e.IsOutcomeUnknown) { result = null; } } while (result is null);"),
+        (
+            "result is not Done",
+            "var result = await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None);\n"
+            + "        if (result is not Done)",
+            "string? result = null; try { await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None); }"
+            + " catch (SynodException e) { result = e.Message; } if (result is not null)"),
+        ("KeyRange.Prefix(\"locks/\")", "KeyRange.Prefix(\"locks/\")", "KeyRange.Prefix(\"locks/\").WithLocks()"),
+    ];
 
     /// <summary>The exercise uses the explorer, which is no package.</summary>
     private static readonly string[] Paths =
@@ -47,9 +61,10 @@ internal static partial class ReleasedPrograms
         var projects = FilesOf("*.csproj");
         var version = feed.VersionOf("Synod");
         Edit(projects, text => UsePackages(text, version));
-        foreach (var (old, @new) in UpgradeSteps)
+        foreach (var (code, old, @new) in UpgradeSteps)
         {
-            Assert.True(Release.HasStep(old), $"The changelog must give the upgrade step for `{old}`.");
+            Assert.Contains(code, old, StringComparison.Ordinal);
+            Assert.True(Release.HasStep(code), $"The changelog must give the upgrade step for `{code}`.");
             Assert.NotEqual(0, Edit(FilesOf("*.cs"), text => text.Replace(old, @new, StringComparison.Ordinal)));
         }
 

@@ -72,7 +72,8 @@ public sealed class ClientTlsTests(ITestOutputHelper output)
         });
         using var patience = new CancellationTokenSource(TestCluster.Patience);
         await using var changes = client.Keys.WatchAsync(KeyRange.Prefix("a/key"), 1, patience.Token).GetAsyncEnumerator();
-        Assert.IsType<NotDone>(await client.Keys.PutAsync("b/x", "x"));
+        var denial = await Assert.ThrowsAsync<SynodException>(() => client.Keys.PutAsync("b/x", "x"));
+        Assert.False(denial.IsOutcomeUnknown);
         await (await client.Locks.AcquireAsync("a/lock")).DisposeAsync();
         var root = await secured.TokenAsync("root");
         foreach (var key in (string[])["a/key1", "a/key2"])

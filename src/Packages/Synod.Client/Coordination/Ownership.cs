@@ -36,13 +36,10 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
     }
 
     /// <inheritdoc/>
-    public async Task<ChangeResult> ProclaimAsync(StoredValue value, CancellationToken cancellationToken = default)
+    public async Task<Done> ProclaimAsync(StoredValue value, CancellationToken cancellationToken = default)
     {
-        var change = new KeyTransaction().IfHeld(this).Put(place.Key, value, place.Lease);
-        var result = await keys.CommitAsync(change, cancellationToken).ConfigureAwait(false);
-        return result is NotDone { IsConflict: true } conflict
-            ? conflict with { Reason = $"this process no longer owns {Name}" }
-            : result;
+        var change = new KeyTransaction().IfHeld(this).Put(KeyTransaction.PutOf(place.Key, value, place.Lease.Id));
+        return (await keys.CommitAsync(change, cancellationToken).ConfigureAwait(false)).EnsureDone();
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Synod.Client.Etcd;
 using Synod.Client.Hosting;
+using Synod.Client.Keys;
 using Synod.Client.Leases;
 using Synod.Protocol.Etcd;
 
@@ -51,12 +52,16 @@ internal sealed class Place : IAsyncDisposable
     public bool Is(KeyEntry? entry) => entry?.LeaseId == Lease.Id && entry.CreatedRevision <= Revision;
 
     /// <summary>Adds <see cref="Is"/> to the conditions of a transaction.</summary>
-    public KeyTransaction Require(KeyTransaction transaction) => transaction.If(Key, HasLease()).If(Key, new Compare
+    public KeyTransaction Require(KeyTransaction transaction)
     {
-        Target = Compare.Types.CompareTarget.Create,
-        Result = Compare.Types.CompareResult.Less,
-        CreateRevision = Revision + 1,
-    });
+        var isOriginal = new Compare
+        {
+            Target = Compare.Types.CompareTarget.Create,
+            Result = Compare.Types.CompareResult.Less,
+            CreateRevision = Revision + 1,
+        };
+        return transaction.If(new KeyCondition(Key, Is, this), HasLease(), isOriginal);
+    }
 
     public void MarkLost() => _ = _lost.CancelAsync();
 
@@ -136,7 +141,8 @@ internal sealed class Place : IAsyncDisposable
     /// <summary>Deletes the key, unless another place has replaced it.</summary>
     private Task<bool> TryDeleteAsync()
     {
-        var request = new KeyTransaction().If(Key, HasLease()).Delete(Key).ToRequest();
+        var request = new KeyTransaction().Delete(Key).ToRequest();
+        request.Compare.Add(HasLease());
         return _requests.TryCleanUpAsync(
             (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), CancellationToken.None);
     }

@@ -13,7 +13,7 @@ internal sealed class Places(Requests requests, SharedLeases leases)
     public static KeyRange RangeOf(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return KeyRange.Prefix(name + "/");
+        return KeyRange.Prefix(name + "/").WithLocks();
     }
 
     /// <summary>Whether a key in the range of a name is a candidate or a participant.</summary>

@@ -70,7 +70,8 @@ internal sealed class LeaderElectedService<T>(
             }
             await Task.Delay(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested
+        catch (Exception e) when (e is OperationCanceledException or LockLostException
+            && !stoppingToken.IsCancellationRequested
             && (ended.IsCancellationRequested || leadership.Lost.IsCancellationRequested))
         {
             log.LeadershipLost(Name);

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Grpc.Core;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
 
@@ -8,6 +7,8 @@ namespace Synod.Client.Keys;
 /// <summary>Keys over the KV and Watch services of etcd.</summary>
 internal sealed class KeyStore(Requests requests) : IKeys
 {
+    private readonly KeyChanges _changes = new(requests);
+
     public async Task<KeyEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
     {
         var request = new RangeRequest { Key = KeyRange.One(key).Key };
@@ -34,7 +35,8 @@ internal sealed class KeyStore(Requests requests) : IKeys
             await foreach (var page in pages.ConfigureAwait(false))
             {
                 revision = revision == 0 ? page.Header?.Revision ?? 0 : revision;
-                entries.AddRange(page.Kvs.Select(KeyEntry.Of));
+                entries.AddRange(
+                    page.Kvs.Where(pair => !(range.SkipsLocks && LockKeys.IsLock(pair))).Select(KeyEntry.Of));
             }
         }
         catch (EtcdException e)
@@ -44,53 +46,42 @@ internal sealed class KeyStore(Requests requests) : IKeys
         return new KeySnapshot(revision, entries);
     }
 
-    public Task<ChangeResult> PutAsync(string key, StoredValue value, CancellationToken cancellationToken = default) =>
-        PutAsync(KeyTransaction.PutOf(key, value, 0), cancellationToken);
+    public Task<Done> PutAsync(string key, StoredValue value, CancellationToken cancellationToken = default) =>
+        _changes.PutAsync(KeyTransaction.PutOf(key, value, 0), cancellationToken);
 
-    public Task<ChangeResult> PutAsync(
+    public Task<Done> PutAsync(
         string key, StoredValue value, ILease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        return PutAsync(KeyTransaction.PutOf(key, value, lease.Id), cancellationToken);
+        return _changes.PutAsync(LockKeys.RequireData(KeyTransaction.PutOf(key, value, lease.Id)), cancellationToken);
     }
 
     public Task<ChangeResult> CompareAndSetAsync(
         string key, long expectedRevision, StoredValue value, CancellationToken cancellationToken = default) =>
         CommitAsync(new KeyTransaction().IfRevision(key, expectedRevision).Put(key, value), cancellationToken);
 
-    public async Task<ChangeResult> DeleteAsync(KeyRange range, CancellationToken cancellationToken = default)
-    {
-        var request = new DeleteRangeRequest { Key = range.Key, RangeEnd = range.RangeEnd };
-        return await ChangeAsync(
-            (invoker, options) => new KV.KVClient(invoker).DeleteRangeAsync(request, options),
-            answer => new Done(answer.Header.Revision), cancellationToken).ConfigureAwait(false);
-    }
+    public Task<Done> DeleteAsync(KeyRange range, CancellationToken cancellationToken = default) =>
+        _changes.DeleteAsync(range, cancellationToken);
 
-    public async Task<ChangeResult> CommitAsync(
-        KeyTransaction transaction, CancellationToken cancellationToken = default)
+    public Task<ChangeResult> CommitAsync(KeyTransaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var request = transaction.ToRequest();
-        return await ChangeAsync(
-            (invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options),
-            answer => answer.Succeeded ? new Done(answer.Header.Revision) : ConflictOf(request, answer),
-            cancellationToken).ConfigureAwait(false);
+        return _changes.CommitAsync(transaction, cancellationToken);
     }
 
     public IAsyncEnumerable<KeyChange> WatchAsync(
         KeyRange range, long fromRevision = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(fromRevision);
-        return requests.WatchAsync(range, fromRevision, cancellationToken).Expand(
-            static response => response.CompactRevision == 0 ? ChangesOf(response) : throw GapOf(response),
-            cancellationToken);
+        return EventsAsync(range, fromRevision, endsAtGap: false, cancellationToken)
+            .Expand(ChangesOf, cancellationToken);
     }
 
     /// <summary>Watches a range. The sequence ends if changes are missing; the caller then reads again.</summary>
     /// <exception cref="SynodException">The watch could not begin in time.</exception>
     public IAsyncEnumerable<KeyChange> WatchUntilCompactedAsync(
         KeyRange range, long fromRevision, CancellationToken cancellationToken) =>
-        requests.WatchAsync(range, fromRevision, cancellationToken).Expand(ChangesOf, cancellationToken);
+        EventsAsync(range, fromRevision, endsAtGap: true, cancellationToken).Expand(ChangesOf, cancellationToken);
 
     /// <summary>Returns all keys of a range, and again after changes.</summary>
     /// <param name="range">The keys.</param>
@@ -109,10 +100,9 @@ internal sealed class KeyStore(Requests requests) : IKeys
             {
                 entries[entry.Key] = entry; // Keys that are not UTF-8 can have the same text.
             }
-            var responses = requests.WatchAsync(range, snapshot.Revision + 1, cancellationToken);
-            await foreach (var response in responses.ConfigureAwait(false))
+            var batches = EventsAsync(range, snapshot.Revision + 1, endsAtGap: true, cancellationToken);
+            await foreach (var events in batches.ConfigureAwait(false))
             {
-                var events = response.Events;
                 for (var i = 0; i < events.Count; i++)
                 {
                     var change = KeyChange.Of(events[i]);
@@ -131,7 +121,7 @@ internal sealed class KeyStore(Requests requests) : IKeys
         }
     }
 
-    private static IEnumerable<KeyChange> ChangesOf(WatchResponse response) => response.Events.Select(KeyChange.Of);
+    private static IEnumerable<KeyChange> ChangesOf(IReadOnlyList<Event> events) => events.Select(KeyChange.Of);
 
     private static SynodException GapOf(WatchResponse last) => new(
         (ReferenceEquals(last, WatchContinuity.Broken)
@@ -139,29 +129,20 @@ internal sealed class KeyStore(Requests requests) : IKeys
             : $"the store no longer has the changes before revision {last.CompactRevision}")
         + "; read the keys again and watch from the next revision");
 
-    private static NotDone ConflictOf(TxnRequest request, TxnResponse answer)
+    /// <summary>The events of each response. A gap in the history ends the sequence, or else throws.</summary>
+    private async IAsyncEnumerable<IReadOnlyList<Event>> EventsAsync(
+        KeyRange range, long from, bool endsAtGap, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var present = answer.Responses.Where(response => response.ResponseRange is not null)
-            .SelectMany(response => response.ResponseRange.Kvs).Select(KeyEntry.Of).DistinctBy(entry => entry.Key);
-        var keys = string.Join(", ", request.Compare.Select(condition => condition.Key.ToStringUtf8()).Distinct());
-        return new NotDone($"a condition was not met: {keys}") { IsConflict = true, Current = [.. present] };
-    }
-
-    private Task<ChangeResult> PutAsync(PutRequest request, CancellationToken cancellationToken) => ChangeAsync(
-        (invoker, options) => new KV.KVClient(invoker).PutAsync(request, options),
-        answer => new Done(answer.Header.Revision), cancellationToken);
-
-    private async Task<ChangeResult> ChangeAsync<T>(
-        Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> method, Func<T, ChangeResult> resultOf,
-        CancellationToken cancellationToken)
-    {
-        try
+        var locks = range.SkipsLocks ? new LockEvents(requests, range) : null;
+        await foreach (var response in requests.WatchAsync(range, from, cancellation).ConfigureAwait(false))
         {
-            return resultOf(await requests.ChangeAsync(method, cancellationToken).ConfigureAwait(false));
-        }
-        catch (EtcdException e)
-        {
-            return requests.ResultOf(e);
+            if (response.CompactRevision != 0 && !endsAtGap)
+            {
+                throw GapOf(response);
+            }
+            yield return locks is null
+                ? response.Events
+                : await locks.WithoutLocksAsync(response.Events, cancellation).ConfigureAwait(false);
         }
     }
 }

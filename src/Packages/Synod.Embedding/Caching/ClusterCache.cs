@@ -124,7 +124,7 @@ internal sealed class ClusterCache(SynodClient client, string prefix, long entri
                 // If the entry was written after all, this removes it. A cache can always lose entries.
                 _ = client.Requests.TryRevokeAsync(put.Lease, CancellationToken.None);
             }
-            throw client.Requests.Translate(e);
+            throw client.Requests.TranslateChange(e);
         }
     }
 

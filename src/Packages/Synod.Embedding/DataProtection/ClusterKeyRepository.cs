@@ -28,7 +28,7 @@ internal sealed class ClusterKeyRepository(SynodClient client, string prefix, Ti
     {
         var key = $"{prefix}{friendlyName}.{Guid.NewGuid():N}";
         var change = new KeyTransaction().Put(key, element.ToString(SaveOptions.DisableFormatting)).UseReserve(key);
-        client.Keys.CommitAsync(change).GetAwaiter().GetResult().EnsureDone();
+        client.Keys.CommitAsync(change).GetAwaiter().GetResult();
         _stored?.TrySetResult();
     }
 
@@ -81,10 +81,9 @@ internal sealed class ClusterKeyRepository(SynodClient client, string prefix, Ti
         await held.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The keys with a lease belong to the lock.</summary>
     private async Task<List<XElement>> ReadAsync() =>
     [
         .. (await client.Keys.ListAsync(KeyRange.Prefix(prefix)).ConfigureAwait(false)).Entries
-            .Where(static entry => entry.LeaseId == 0).Select(static entry => XElement.Parse(entry.Value.ToString())),
+            .Select(static entry => XElement.Parse(entry.Value.ToString())),
     ];
 }

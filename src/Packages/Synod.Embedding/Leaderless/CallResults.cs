@@ -24,22 +24,19 @@ internal sealed class CallResults(SynodNode node)
         return bytes;
     }
 
-    /// <exception cref="SynodException">The same call would fail again.</exception>
+    /// <summary>The result of a change that expected another version. A missing key has the version 0.</summary>
+    public static NotDone ConflictOf(string key, StoredValue present, long version) =>
+        new($"the register {key} has another version")
+        {
+            Current = version == 0 ? [] : [new KeyEntry(key, present) { Revision = version }],
+        };
+
+    /// <exception cref="SynodException">The change has failed for another reason than its expected version.</exception>
     public ChangeResult Of(string key, ValueAnswer answer) => answer.Status switch
     {
         ValueStatus.Done => new Done((long)answer.Version),
-        ValueStatus.Conflict => new NotDone($"the register {key} has another version")
-        {
-            IsConflict = true,
-            Current = answer.Version == 0 ? [] : [new KeyEntry(key, answer.Value) { Revision = (long)answer.Version }],
-        },
-        _ => answer.Failure switch
-        {
-            RegisterFailure.Unknown => new OutcomeUnknown(ReasonOf(key, answer)),
-            RegisterFailure.NoQuorum or RegisterFailure.NotServing or RegisterFailure.TooManyRequests =>
-                new NotDone(ReasonOf(key, answer)),
-            _ => throw ErrorOf(key, answer),
-        },
+        ValueStatus.Conflict => ConflictOf(key, answer.Value, (long)answer.Version),
+        _ => throw ErrorOf(key, answer),
     };
 
     public SynodException ErrorOf(string key, ValueAnswer answer) =>

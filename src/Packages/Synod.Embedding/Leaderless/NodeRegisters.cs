@@ -44,9 +44,10 @@ internal sealed class NodeRegisters : IRegisters
         return answer.Version == 0 ? null : new Versioned<StoredValue>(answer.Value, (long)answer.Version);
     }
 
-    public Task<ChangeResult> PutAsync(
+    public async Task<Done> PutAsync(
         string key, StoredValue value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, ValueOperation.Put, null, value, timeToLive, cancellationToken);
+        (await ChangeAsync(key, ValueOperation.Put, null, value, timeToLive, cancellationToken).ConfigureAwait(false))
+            .EnsureDone();
 
     public Task<ChangeResult> CompareAndSetAsync(
         string key, long expectedVersion, StoredValue value, TimeSpan? timeToLive = null,

@@ -20,8 +20,7 @@ public sealed class RegisterExampleTests
         var registers = application.Services.GetRequiredService<IRegisters>();
 
         // page: register-values
-        var put = await registers.PutAsync("sessions/ann", "guest", timeToLive: TimeSpan.FromMinutes(20));
-        put.EnsureDone();
+        await registers.PutAsync("sessions/ann", "guest", timeToLive: TimeSpan.FromMinutes(20));
         var session = await registers.GetAsync("sessions/ann");
         var result = await registers.CompareAndSetAsync(
             "sessions/ann", session!.Version, "customer", timeToLive: TimeSpan.FromMinutes(20));

@@ -39,7 +39,7 @@ public sealed class RegisterTests(RegisterCluster shared) : IClassFixture<Regist
     {
         var first = (await _one.CompareAndSetAsync("aba", 0, "")).EnsureDone().Revision;
         Assert.Equal(new Versioned<StoredValue>("", first), await _other.GetAsync("aba"));
-        Assert.True(await _other.DeleteAsync("aba", first + 1) is NotDone { IsConflict: true });
+        Assert.True(await _other.DeleteAsync("aba", first + 1) is NotDone);
         (await _other.DeleteAsync("aba", first)).EnsureDone();
         var second = (await _one.CompareAndSetAsync("aba", 0, "", TimeSpan.FromMilliseconds(1))).EnsureDone().Revision;
         await Waiting.UntilAsync(async () => await _other.GetAsync("aba") is null);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Synod.Client;
 
 namespace Synod.Embedding.Tests.Leaderless;
 
@@ -22,6 +23,34 @@ public sealed partial class TypedRegisterTests(RegisterCluster shared) : IClassF
 
         Assert.StartsWith("The register list was not updated, because it would lose $[0].Owner.", error.Message);
         Assert.Equal([new Plain(1)], (await _registers.GetAsync("list", Json.Default.PlainArray))!.Value);
+    }
+
+    [Fact]
+    public async Task A_compare_and_set_that_would_lose_a_property_is_refused()
+    {
+        await _registers.PutAsync("cas", $"[{Newer}]");
+        var read = (await _registers.GetAsync("cas", Json.Default.PlainArray))!;
+
+        var error = await Assert.ThrowsAsync<JsonException>(
+            () => _registers.CompareAndSetAsync("cas", read.Version, [new Plain(2)], Json.Default.PlainArray));
+
+        Assert.Contains("would lose $[0].Owner.", error.Message);
+        Assert.Equal(new Versioned<StoredValue>($"[{Newer}]", read.Version), await _registers.GetAsync("cas"));
+    }
+
+    [Fact]
+    public async Task A_compare_and_set_keeps_extension_data_and_reports_another_version()
+    {
+        var first = (await _registers.PutAsync("kept", Newer)).Revision;
+        var row = (await _registers.GetAsync("kept", Json.Default.Keeping))!.Value with { Count = 2 };
+
+        var done = Assert.IsType<Done>(await _registers.CompareAndSetAsync("kept", first, row, Json.Default.Keeping));
+        var late = await _registers.CompareAndSetAsync("kept", first, new Plain(3), Json.Default.Plain);
+        var missing = await _registers.CompareAndSetAsync("missing", first, new Plain(3), Json.Default.Plain);
+
+        var current = new KeyEntry("kept", """{"Count":2,"Owner":"ann"}""") { Revision = done.Revision };
+        Assert.Equal([current], Assert.IsType<NotDone>(late).Current);
+        Assert.Empty(Assert.IsType<NotDone>(missing).Current);
     }
 
     [Fact]

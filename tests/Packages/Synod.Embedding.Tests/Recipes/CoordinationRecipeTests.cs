@@ -16,16 +16,15 @@ public sealed class CoordinationRecipeTests : IAsyncLifetime
     [Fact]
     public async Task A_former_holder_is_told_to_stop_and_cannot_overwrite_the_report()
     {
-        var late = await PublishAsync(Client, OutliveTheLockAsync, Waiting.Deadline);
+        await Assert.ThrowsAsync<LockLostException>(() => PublishAsync(Client, OutliveTheLockAsync, Waiting.Deadline));
 
-        Assert.IsType<NotDone>(late);
         Assert.Equal("new", (await Client.Keys.GetAsync("report"))!.Value.ToString());
 
         async Task<string> OutliveTheLockAsync(CancellationToken work)
         {
-            (await Client.Keys.DeleteAsync(KeyRange.Prefix("locks/"), Waiting.Deadline)).EnsureDone();
+            await Client.Keys.DeleteAsync(KeyRange.Prefix("locks/").WithLocks(), Waiting.Deadline);
             await Waiting.UntilAsync(() => Task.FromResult(work.IsCancellationRequested));
-            (await PublishAsync(_cluster.Nodes[0].Client, _ => Task.FromResult("new"), Waiting.Deadline)).EnsureDone();
+            await PublishAsync(_cluster.Nodes[0].Client, _ => Task.FromResult("new"), Waiting.Deadline);
             return "old";
         }
     }
@@ -47,15 +46,15 @@ public sealed class CoordinationRecipeTests : IAsyncLifetime
     }
 
     // page: fenced-lock
-    private static async Task<ChangeResult> PublishAsync(
+    private static async Task PublishAsync(
         SynodClient synod, Func<CancellationToken, Task<string>> buildReport, CancellationToken ct)
     {
         await using var held = await synod.Locks.AcquireAsync("locks/report", ct);
         using var work = CancellationTokenSource.CreateLinkedTokenSource(ct, held.Lost);
         var report = await buildReport(work.Token);
 
-        // The cluster refuses this write if the lock was lost meanwhile.
-        return await synod.Keys.CommitAsync(new KeyTransaction().IfHeld(held).Put("report", report), ct);
+        // This throws, and writes nothing, if the lock was lost meanwhile.
+        await synod.Keys.CommitAsync(new KeyTransaction().IfHeld(held).Put("report", report), ct);
     }
     // end of page
 

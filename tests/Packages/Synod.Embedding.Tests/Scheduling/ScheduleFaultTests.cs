@@ -52,7 +52,7 @@ public sealed class ScheduleFaultTests
         var advance = cluster.Clock.AdvanceAsync(Day, Waiting.Deadline);
         await application.UntilRunsAsync(1);
 
-        var holder = Assert.Single((await keys.ListAsync(KeyRange.Prefix($"{Key}/runner/"))).Entries);
+        var holder = Assert.Single((await keys.ListAsync(KeyRange.Prefix($"{Key}/runner/").WithLocks())).Entries);
         await application.StartAsync(cluster.Client);
         await UntilKeysAsync(keys, $"{Key}/runner/", 2);
 
@@ -61,7 +61,7 @@ public sealed class ScheduleFaultTests
             (await keys.DeleteAsync(holder.Key)).EnsureDone();
             await application.UntilLoggedAsync("but has not ended");
             var late = new KeyTransaction().IfHeld(application.Runs.First().Lock).Put("late", "");
-            Assert.IsType<NotDone>(await keys.CommitAsync(late));
+            await Assert.ThrowsAsync<LockLostException>(() => keys.CommitAsync(late));
         }
         else
         {
@@ -142,7 +142,7 @@ public sealed class ScheduleFaultTests
         var count = 0;
         foreach (var bytes in new[] { 100_000, 3_000, 1 })
         {
-            while (await keys.PutAsync($"data/{count}", new byte[bytes]) is Done)
+            while (await Failing.FailureOfAsync(keys.PutAsync($"data/{count}", new byte[bytes])) is null)
             {
                 count++;
             }
@@ -152,11 +152,12 @@ public sealed class ScheduleFaultTests
 
         await cluster.Clock.AdvanceAsync(15 * Day, Waiting.Deadline);
         Assert.Equal(15, application.Runs.Count);
-        Assert.IsType<NotDone>(await keys.PutAsync("more", new byte[100]));
+        await Failing.RefusedAsync(keys.PutAsync("more", new byte[100]));
 
         application.Work = (_, cancellation) => keys.DeleteAsync(KeyRange.Prefix("data/"), cancellation);
         await cluster.Clock.AdvanceAsync(Day, Waiting.Deadline);
-        await Waiting.UntilAsync(async () => await keys.PutAsync("more", new byte[100]) is Done);
+        await Waiting.UntilAsync(
+            async () => await Failing.FailureOfAsync(keys.PutAsync("more", new byte[100])) is null);
     }
 
     [Fact]
@@ -194,5 +195,6 @@ public sealed class ScheduleFaultTests
     }
 
     private static Task UntilKeysAsync(IKeys keys, string prefix, int count) =>
-        Waiting.UntilAsync(async () => (await keys.ListAsync(KeyRange.Prefix(prefix))).Entries.Count == count);
+        Waiting.UntilAsync(
+            async () => (await keys.ListAsync(KeyRange.Prefix(prefix).WithLocks())).Entries.Count == count);
 }

@@ -142,7 +142,7 @@ public sealed class ScheduledJobTests
         public async Task RunAsync(ScheduledRun run, CancellationToken cancellationToken)
         {
             var closing = new KeyTransaction().IfHeld(run.Lock).Put($"closed/{run.Time:yyyy-MM-dd}", run.Id);
-            (await keys.CommitAsync(closing, cancellationToken)).EnsureDone();
+            await keys.CommitAsync(closing, cancellationToken);
         }
     }
     // end of page
