@@ -253,9 +253,11 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
     });
 
     [Theory]
-    [InlineData(2, 150)]
-    [InlineData(10, 300)]
-    public void A_returning_follower_fetches_each_decree_once(int mbit, int roundTrip) => Run("keys", async cluster =>
+    [InlineData(2, 150, 1UL)]
+    [InlineData(10, 300, 1UL)]
+    [InlineData(10, 300, 2UL)]
+    public void A_returning_follower_fetches_each_decree_once(
+        int mbit, int roundTrip, ulong seed) => Run("keys", async cluster =>
     {
         var (leader, far) = (cluster.Leader, cluster.Follower);
         await cluster.SlowDownAsync(mbit, roundTrip, only: far);
@@ -274,7 +276,7 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
         output.WriteLine($"{meter.Seconds():f1} s, bytes {meter.Bytes() / (10 * Megabyte):f2}");
         Assert.InRange(meter.Seconds(), 0, (80.0 / mbit * 1.1) + 6);
         Assert.InRange(meter.Bytes() / (10 * Megabyte), 0.8, 1.05);
-    }, seed: 2); // At 10 Mbit/s, about one seed in five fetches 5 MB twice.
+    }, seed);
 
     [Fact]
     public void A_near_follower_replaces_a_dead_leader() => Run("keys", async cluster =>

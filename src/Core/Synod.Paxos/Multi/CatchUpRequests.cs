@@ -207,7 +207,8 @@ internal sealed class CatchUpRequests(
         return NodeId.None;
     }
 
-    private bool HasBacklog(NodeId peer) => context.Delays.OfVotes(peer).Progress > TimeSpan.Zero;
+    /// <summary>A detour gets the answer twice. The mere jitter of a link is not worth that.</summary>
+    private bool HasBacklog(NodeId peer) => context.Delays.OfVotes(peer).Progress > context.Options.RetransmitInterval;
 
     private void Send(NodeId peer)
     {
