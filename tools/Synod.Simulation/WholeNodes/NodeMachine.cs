@@ -90,10 +90,12 @@ internal sealed class NodeMachine
         Boot();
     }
 
-    public void Stop()
+    public void Stop() => Stop(losesPower: Chance.OneIn(2));
+
+    public void Stop(bool losesPower)
     {
         IsOn = false;
-        Crash(losesPower: Chance.OneIn(2), TimeSpan.Zero);
+        Crash(losesPower, TimeSpan.Zero);
     }
 
     /// <summary>Stops the node as a service manager does, and waits for its end.</summary>
