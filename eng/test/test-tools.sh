@@ -18,6 +18,7 @@ test_tools=(
   'awscli|command -v aws'
   's3cmd|command -v s3cmd'
   'rclone|command -v rclone'
+  'tzdata|test -f /usr/share/zoneinfo/tzdata.zi'
   'curl|command -v curl'
   'strace|command -v strace'
   'libzmq5|/usr/bin/python3 -c "import ctypes; ctypes.CDLL(\"libzmq.so.5\")"'

@@ -15,10 +15,10 @@ public interface IScheduledJob
 /// <summary>One run of an <see cref="IScheduledJob"/>.</summary>
 /// <param name="Id">
 /// Names the occurrence, as in <c>invoices@2027-03-28T01:00:00Z</c>. It is the same on each instance and in each
-/// attempt, so another system can use it as an idempotency key.
+/// attempt, so another system can use it as an idempotency key. A run of <see cref="ISchedules"/> has its own id.
 /// </param>
-/// <param name="Time">When the occurrence was due, in the time zone of the schedule.</param>
-/// <param name="Attempt">1, or more if an interrupted run is repeated.</param>
+/// <param name="Time">When the occurrence was due, or a requested run first began, in the schedule's zone.</param>
+/// <param name="Attempt">1, or more if a failed or interrupted run is repeated.</param>
 /// <param name="Lock">
 /// The lock of the job, for its fencing token and for <see cref="KeyTransaction.IfHeld"/>. Do not dispose it.
 /// </param>

@@ -14,9 +14,15 @@ public sealed class ScheduleOptions
 
     /// <summary>
     /// Whether a run begins again after its instance has stopped, died or lost the lock. Some or all of its work can
-    /// already be done then. A run that has failed is never repeated.
+    /// already be done then.
     /// </summary>
     public bool RepeatInterrupted { get; set; }
+
+    /// <summary>How often a run begins again after it has thrown an exception, up to 100 times.</summary>
+    public int RepeatFailed { get; set; }
+
+    /// <summary>The pause before each of these repetitions, up to one day.</summary>
+    public TimeSpan RepeatFailedAfter { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The keys of the job begin with this text and its name. The user must be able to write them.</summary>
     public string KeyPrefix { get; set; } = "synod/schedules/";

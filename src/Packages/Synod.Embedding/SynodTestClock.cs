@@ -72,18 +72,21 @@ public sealed class SynodTestClock : IScheduleClock
         }
     }
 
-    /// <summary>The first occurrence of any job; null while one runs, or has not stored its schedule.</summary>
+    /// <summary>The next occurrence or repetition; null while a job runs, or has not stored its schedule.</summary>
     private async Task<DateTimeOffset?> NextOccurrenceAsync(CancellationToken cancellation)
     {
         var next = DateTimeOffset.MaxValue;
         foreach (var instances in StartedJobs())
         {
-            if (await instances.First().ReadAsync(cancellation).ConfigureAwait(false) is not { Running: null } record
-                || !instances.Any(job => job.Schedule.Timetable.IsThatOf(record)))
+            var record = await instances.First().ReadAsync(cancellation).ConfigureAwait(false);
+            var isSettled = record is { Running.FailedAt: not null }
+                || (record is { Running: null } && instances.Any(job => job.Schedule.Timetable.IsThatOf(record)));
+            if (!isSettled)
             {
                 return null;
             }
-            next = record.Next < next ? record.Next : next;
+            var step = instances.Max(job => job.Schedule.NextStepOf(record!));
+            next = step < next ? step : next;
         }
         return next;
     }
@@ -93,7 +96,7 @@ public sealed class SynodTestClock : IScheduleClock
         lock (_gate)
         {
             _jobs.RemoveAll(static job => job.Service.IsCompleted);
-            return _jobs.ToLookup(static job => job.Schedule.Key);
+            return _jobs.ToLookup(static job => job.Schedule.Keys.Record);
         }
     }
 
@@ -121,7 +124,7 @@ public sealed class SynodTestClock : IScheduleClock
         {
             try
             {
-                var entry = await Keys.GetAsync(Schedule.Key, cancellation).ConfigureAwait(false);
+                var entry = await Keys.GetAsync(Schedule.Keys.Record, cancellation).ConfigureAwait(false);
                 return entry is null ? null : ScheduleRecord.Read(entry.Value);
             }
             catch (ObjectDisposedException)

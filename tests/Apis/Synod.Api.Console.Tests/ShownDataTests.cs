@@ -62,6 +62,23 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
     }
 
     [Fact]
+    public async Task A_job_with_an_instance_can_run_now()
+    {
+        await CallAsync("lease/grant", new { ID = 12, TTL = 3600 });
+        await PutAsync("jobs/report/runner/c", "web-1", 12);
+        await PutAsync("jobs/report", """
+            {"expression":"@daily","timeZone":"UTC","next":"2027-01-05T00:00:00+00:00","history":[{"outcome":"Failed",
+            "time":"2027-01-03T09:30:00+00:00","claim":{"attempt":3,"token":1,"instance":"web-1","request":41}}]}
+            """);
+        await Page.GotoAsync("/#schedules?prefix=jobs/");
+        await SeeAsync("2027-01-03 09:30:00 UTC, request 41");
+        await Page.GetByText("Run now").ClickAsync();
+        await SeeAsync("waits for its run");
+        await Expect(Page.GetByText("Run now")).ToHaveCountAsync(0);
+        await CallAsync("lease/revoke", new { ID = 12 });
+    }
+
+    [Fact]
     public async Task The_holder_of_a_lock_is_shown_if_its_lease_is_negative()
     {
         await CallAsync("lease/grant", new { ID = -2, TTL = 3600 });

@@ -26,6 +26,8 @@ public sealed class ScheduleWorldTests(ITestOutputHelper output)
     [InlineData(nameof(ScheduleBug.IgnoresSummerTime), "one outcome")]
     [InlineData(nameof(ScheduleBug.DropsMissed), "one outcome")]
     [InlineData(nameof(ScheduleBug.RecordsInterruptionAsSuccess), "true outcome")]
+    [InlineData(nameof(ScheduleBug.KeepsRequest), "one start")]
+    [InlineData(nameof(ScheduleBug.ForgetsFailures), "one start")]
     public void The_batch_finds_a_planted_bug(string bug, string rule) => Assert.Contains(
         ScheduleWorlds.Schedules.Batch.All,
         seed => new ScheduleWorld(seed) { Bug = Enum.Parse<ScheduleBug>(bug) }.Run()

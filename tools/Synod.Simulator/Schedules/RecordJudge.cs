@@ -8,11 +8,17 @@ internal sealed class RecordJudge(ScheduleWorld world)
     /// <summary>A holder can be frozen for its time to live between a decision and its write.</summary>
     private static readonly TimeSpan DecisionAgeMax = 2 * ScheduleWorld.TimeToLive;
 
+    private readonly HashSet<long> _openRequests = [];
     private DateTimeOffset _lastOutcome;
+
+    /// <summary>The failed attempts of the open claim, as this judge has counted them.</summary>
+    private int _failures;
 
     public int Outcomes { get; private set; }
 
     private bool KnowsTime => world.Servers >= 3;
+
+    public void Requested(long request) => _openRequests.Add(request);
 
     public void Judge(ScheduleRecord? before, ScheduleRecord after, SimulatedTerm writer)
     {
@@ -26,7 +32,12 @@ internal sealed class RecordJudge(ScheduleWorld world)
             Require(outcome?.Outcome == RunOutcome.Succeeded, "fencing", "a former holder decides");
             world.Reached.Add(ScheduleSituation.SuccessWithoutLock);
         }
-        if (outcome is not null)
+        if (outcome?.Claim?.Request is { } request)
+        {
+            Require(_openRequests.Remove(request), "one outcome", $"{outcome} is a second one");
+            world.Reached.Add(ScheduleSituation.RanOnRequest);
+        }
+        else if (outcome is not null)
         {
             Require(outcome.Time > _lastOutcome, "one outcome", $"{outcome} is a second one");
             _lastOutcome = outcome.Time;
@@ -41,8 +52,13 @@ internal sealed class RecordJudge(ScheduleWorld world)
         }
         else if (after.Running is { } claim)
         {
-            JudgeClaim(claim, next, writer);
-            next = calendar.After(next);
+            _failures = 0;
+            Require(claim.Token == writer.Token, "fencing", $"{claim} has another token");
+            if (claim.Request is null)
+            {
+                JudgeClaim(claim, next);
+                next = calendar.After(next);
+            }
         }
         else if (outcome is not null)
         {
@@ -53,30 +69,54 @@ internal sealed class RecordJudge(ScheduleWorld world)
     }
 
     public void JudgeEnd() => Require(
-        world.Stored.Record is { Running: null } record && record.Next > world.Now && Outcomes >= 1000,
+        world.Stored.Record is { Running: null } record && record.Next > world.Now && Outcomes >= 1000
+            && _openRequests.Count == 0,
         "one outcome", $"occurrences are left after {Outcomes} outcomes");
 
     private void JudgeEndOfClaim(RunClaim open, RunClaim? successor, RecordedOutcome? outcome)
     {
         if (successor is not null)
         {
-            Require(outcome is null && successor.Time == open.Time, "one outcome", $"{open} is replaced");
-            Require(successor.Token > open.Token, "fencing", $"{successor} follows {open}");
-            world.Reached.Add(ScheduleSituation.Repeated);
+            var isSameRun = successor.Time == open.Time && successor.Request == open.Request;
+            Require(outcome is null && isSameRun, "one outcome", $"{open} is replaced");
+            JudgeRepetition(open, successor);
             return;
+        }
+        if (outcome?.Outcome == RunOutcome.Failed)
+        {
+            Require(_failures == world.Options.RepeatFailed, "repetitions", $"{open} is given up");
         }
         Require(outcome?.Time == open.Time, "one outcome", $"{open} gets none");
         var isTrue = outcome?.Outcome == RunOutcome.Interrupted
             ? world.Holder?.Token != open.Token
-                && (!world.Options.RepeatInterrupted || open.Attempt == ScheduleRules.AttemptsMax)
+                && (!world.Options.RepeatInterrupted || open.Attempt - _failures == ScheduleRules.AttemptsMax)
             : outcome is null || world.Runs.HasEndedAs(open, outcome.Outcome);
         Require(isTrue, "true outcome", $"{outcome} has not happened");
     }
 
-    private void JudgeClaim(RunClaim claim, DateTimeOffset due, SimulatedTerm writer)
+    private void JudgeRepetition(RunClaim open, RunClaim successor)
+    {
+        if (successor.FailedAt is not null)
+        {
+            _failures++;
+            Require(world.Runs.HasEndedAs(open, RunOutcome.Failed), "true outcome", $"{open} has not failed");
+            Require(_failures <= world.Options.RepeatFailed, "repetitions", $"{open} fails once too often");
+        }
+        else if (open.FailedAt is not null)
+        {
+            Require(successor.Token >= open.Token, "fencing", $"{successor} follows {open}");
+            world.Reached.Add(ScheduleSituation.RepeatedAfterFailure);
+        }
+        else
+        {
+            Require(successor.Token > open.Token, "fencing", $"{successor} follows {open}");
+            world.Reached.Add(ScheduleSituation.Repeated);
+        }
+    }
+
+    private void JudgeClaim(RunClaim claim, DateTimeOffset due)
     {
         Require(claim.Time == due, "one outcome", $"{claim} is not for {due:u}");
-        Require(claim.Token == writer.Token, "fencing", $"{claim} has another token");
         if (world.Now - due > world.Options.MissedAfter + DecisionAgeMax && !world.Options.RepeatMissed)
         {
             Require(!KnowsTime, "no late run", $"{claim} is made at {world.Now:u}");

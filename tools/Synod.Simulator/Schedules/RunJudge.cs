@@ -9,7 +9,7 @@ internal sealed class RunJudge(ScheduleWorld world)
     private static readonly TimeSpan ReturnTakes = TimeSpan.FromSeconds(1);
 
     private readonly List<(SimulatedTerm Term, bool Obeys)> _running = [];
-    private readonly HashSet<(DateTimeOffset, int)> _started = [];
+    private readonly HashSet<(DateTimeOffset, long?, int)> _started = [];
     private readonly Dictionary<RunClaim, RunOutcome> _ended = [];
 
     /// <summary>Whether a run has lost the lock, knows it, and can tell the cluster.</summary>
@@ -22,7 +22,8 @@ internal sealed class RunJudge(ScheduleWorld world)
         {
             world.Verdicts.Add("never early", $"{claim} starts at {world.Now:u}");
         }
-        var isFirst = _started.Add((claim.Time, world.Options.RepeatInterrupted ? claim.Attempt : 1));
+        var start = world.Options.RepeatInterrupted ? claim.Attempt : claim.Failures;
+        var isFirst = _started.Add((claim.Request is null ? claim.Time : default, claim.Request, start));
         if (!isFirst)
         {
             world.Verdicts.Add("one start", $"{claim} starts again");

@@ -14,6 +14,8 @@ internal enum ScheduleBug
     IgnoresSummerTime,
     DropsMissed,
     RecordsInterruptionAsSuccess,
+    KeepsRequest,
+    ForgetsFailures,
 }
 
 internal enum ScheduleSituation
@@ -23,6 +25,8 @@ internal enum ScheduleSituation
     Interrupted,
     Missed,
     Repeated,
+    RepeatedAfterFailure,
+    RanOnRequest,
     ExpressionChanged,
     UnknownWriteTookEffect,
     WriteWasFenced,

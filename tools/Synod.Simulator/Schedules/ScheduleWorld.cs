@@ -22,6 +22,7 @@ internal sealed class ScheduleWorld
     private readonly List<SimulatedInstance> _instances;
     private TimeSpan _clockError;
     private long _tokens;
+    private long _requests;
 
     public ScheduleWorld(ulong seed)
     {
@@ -37,6 +38,7 @@ internal sealed class ScheduleWorld
             TimeZone = "Europe/Berlin",
             RepeatMissed = Chance.OneIn(2),
             RepeatInterrupted = Chance.OneIn(2),
+            RepeatFailed = Chance.Below(3),
         };
         _instances = [.. Enumerable.Range(1, Chance.Between(1, 3)).Select(n => new SimulatedInstance(this, $"i{n}"))];
     }
@@ -68,6 +70,9 @@ internal sealed class ScheduleWorld
     public DateTimeOffset WrongNow => Now + _clockError;
 
     public (ScheduleRecord? Record, long Revision) Stored { get; private set; }
+
+    /// <summary>The revision of the request that waits for a further run.</summary>
+    public long? Request { get; set; }
 
     public SimulatedTerm? Holder => _queue.Count > 0 ? _queue[0] : null;
 
@@ -161,6 +166,11 @@ internal sealed class ScheduleWorld
             case 5:
                 _clockError = Chance.Pick([TimeSpan.Zero, Seconds(-600, 600), Seconds(-9e4, 9e4), Seconds(0, 1e9)]);
                 Scheduler.Say($"{Now:u} the wrong clock is ahead by {_clockError}");
+                break;
+            case 6 when Request is null:
+                Request = ++_requests;
+                Records.Requested(_requests);
+                Holder?.Wake();
                 break;
         }
     }

@@ -10,6 +10,8 @@ internal sealed class SimulatedTerm(ScheduleWorld world, SimulatedInstance owner
     private readonly Schedule _schedule = owner.Schedule;
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private TaskCompletionSource? _cancellable;
+    private TaskCompletionSource? _idle;
+    private long? _requestRead;
     private bool _hasBegun;
     private bool _isDead;
 
@@ -43,6 +45,14 @@ internal sealed class SimulatedTerm(ScheduleWorld world, SimulatedInstance owner
         Grant(); // A term that still waits for the lock leaves the queue.
     }
 
+    public void Wake()
+    {
+        if (_idle is { } wait)
+        {
+            Resume(wait);
+        }
+    }
+
     public void Die()
     {
         _isDead = true;
@@ -68,6 +78,8 @@ internal sealed class SimulatedTerm(ScheduleWorld world, SimulatedInstance owner
         }
         return Task.FromResult(isOverrun);
     }
+
+    public async Task<long?> ReadRequestAsync() => _requestRead = await AnswerAsync(world.Request);
 
     public Task<TimeBounds> ReadTimeAsync() =>
         AnswerAsync(world.Bug == ScheduleBug.TrustsOneClock ? new(world.WrongNow, world.WrongNow) : world.ReadClocks());
@@ -108,7 +120,12 @@ internal sealed class SimulatedTerm(ScheduleWorld world, SimulatedInstance owner
         return RecordedOutcome.Of(claim, isHidden ? RunOutcome.Succeeded : outcome);
     }
 
-    public Task WaitAsync(DateTimeOffset now, DateTimeOffset until) => DelayAsync(until - now, isCancellable: true);
+    public Task WaitAsync(DateTimeOffset now, DateTimeOffset until)
+    {
+        var wait = DelayAsync(world.Request == _requestRead ? until - now : TimeSpan.Zero, isCancellable: true);
+        _idle = _cancellable;
+        return wait;
+    }
 
     /// <summary>It skips the retries that cannot succeed, because their exceptions would take most of a run.</summary>
     public Task PauseAsync(string reason) => owner.IsIsolated
@@ -145,6 +162,10 @@ internal sealed class SimulatedTerm(ScheduleWorld world, SimulatedInstance owner
         {
             world.Reached.Add(ScheduleSituation.UnknownWriteTookEffect);
         }
+        if (record.Running?.TakenRequest is not null && world.Bug != ScheduleBug.KeepsRequest)
+        {
+            world.Request = null;
+        }
         world.Store(record, this);
         return true;
     }
@@ -155,10 +176,12 @@ internal sealed class SimulatedTerm(ScheduleWorld world, SimulatedInstance owner
         (ScheduleBug.NewExpressionCountsFromLastRun, { LastRun: { } last } old)
             when old.Expression != record.Expression && record.Running is null =>
             record with { Next = _schedule.Timetable.After(last) },
-        (ScheduleBug.IgnoresSummerTime, _) when record.Running is { Attempt: 1 } claim =>
+        (ScheduleBug.IgnoresSummerTime, _) when record.Running is { Attempt: 1, Request: null, FailedAt: null } claim =>
             record with { Next = new Timetable(record.Expression, "Etc/GMT-1").After(claim.Time) },
         (ScheduleBug.DropsMissed, { } old) when record.Newest?.Outcome == RunOutcome.Missed =>
             record with { History = old.History },
+        (ScheduleBug.ForgetsFailures, _) when record.Running is { FailedAt: null } claim =>
+            record with { Running = claim with { Failures = 0 } },
         _ => record,
     };
 

@@ -37,6 +37,7 @@ public static class SynodScheduleExtensions
             throw new ArgumentException($"Two scheduled jobs have the name {name}.", nameof(name));
         }
         services.TryAddScoped<T>();
+        services.AddRunRequests();
         return services.AddSingleton(schedule).AddSingleton<IHostedService>(provider =>
         {
             var client = provider.GetService<SynodClient>() ?? throw new InvalidOperationException(
@@ -45,6 +46,13 @@ public static class SynodScheduleExtensions
                 schedule, client, (run, cancellation) => RunInScopeAsync<T>(provider, run, cancellation),
                 provider.GetRequiredService<ILogger<T>>()));
         });
+    }
+
+    internal static IServiceCollection AddRunRequests(this IServiceCollection services)
+    {
+        services.TryAddSingleton<ISchedules>(static provider =>
+            new RunRequests(provider.GetRequiredService<SynodClient>(), provider.GetServices<Schedule>()));
+        return services;
     }
 
     private static async Task RunInScopeAsync<T>(

@@ -91,6 +91,7 @@ public static class SynodServiceCollectionExtensions
             .AddSingleton(static provider => provider.GetRequiredService<SynodClient>().Elections)
             .AddSingleton(static provider => provider.GetRequiredService<SynodClient>().Barriers)
             .AddSingleton(static provider => provider.GetRequiredService<SynodClient>().Groups)
+            .AddRunRequests()
             .AddHostedService<ConfigurationFollower>();
 
     private sealed record ClientSource(string Method);

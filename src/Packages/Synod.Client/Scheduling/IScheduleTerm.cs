@@ -18,17 +18,23 @@ internal interface IScheduleTerm
     /// <summary>The record and its revision; null and 0 if there is none.</summary>
     Task<(ScheduleRecord? Record, long Revision)> ReadAsync();
 
-    /// <summary>Whether an instance holds the <see cref="Schedule.OverrunLock"/>.</summary>
+    /// <summary>Whether an instance holds the <see cref="ScheduleKeys.OverrunLock"/>.</summary>
     Task<bool> IsOverrunAsync();
+
+    /// <summary>The revision of the <see cref="ScheduleKeys.Request"/>; null if none waits.</summary>
+    Task<long?> ReadRequestAsync();
 
     Task<TimeBounds> ReadTimeAsync();
 
-    /// <summary>Replaces the record of this revision. After an exception, the write can still take effect.</summary>
+    /// <summary>
+    /// Replaces the record of this revision, and deletes the <see cref="RunClaim.TakenRequest"/>. After an exception,
+    /// the write can still take effect.
+    /// </summary>
     Task WriteAsync(ScheduleRecord record, long revision, bool needsLock);
 
     Task<RecordedOutcome> RunJobAsync(RunClaim claim);
 
-    /// <summary>Waits from one time of day to another, or until the term ends.</summary>
+    /// <summary>Waits until a time of day, a change of the request that was read, or the end of the term.</summary>
     Task WaitAsync(DateTimeOffset now, DateTimeOffset until);
 
     /// <summary>Reports why the runner cannot go on, and waits a moment.</summary>

@@ -9,17 +9,15 @@ internal sealed record Schedule(string Name, Timetable Timetable, ScheduleOption
     /// <summary>A write repeats the key, and must stay small enough for the reserve of a full store.</summary>
     public const int KeyBytesMax = 256;
 
+    /// <summary>A job that always fails misses its further occurrences until it has used up its repetitions.</summary>
+    public const int RepeatFailedMax = 100;
+
+    private static readonly TimeSpan RepeatFailedAfterMax = TimeSpan.FromDays(1);
+
     /// <summary>With less, the ordinary delay of a start could make each occurrence a missed one.</summary>
     private static readonly TimeSpan MissedAfterMin = TimeSpan.FromSeconds(10);
 
-    /// <summary>The key of the <see cref="ScheduleRecord"/>.</summary>
-    public string Key => Options.KeyPrefix + Name;
-
-    /// <summary>The instance that holds this lock runs the job.</summary>
-    public string RunnerLock => Key + "/runner";
-
-    /// <summary>An instance holds this lock while its run goes on without the other one.</summary>
-    public string OverrunLock => Key + "/overrun";
+    public ScheduleKeys Keys => new(Options.KeyPrefix, Name);
 
     /// <exception cref="ArgumentException">The name, the expression or an option is wrong.</exception>
     public static Schedule Of(string name, string expression, ScheduleOptions options)
@@ -36,6 +34,14 @@ internal sealed record Schedule(string Name, Timetable Timetable, ScheduleOption
         {
             throw new ArgumentException($"{refusal} MissedAfter must be at least {MissedAfterMin}.");
         }
+        if (options.RepeatFailed is < 0 or > RepeatFailedMax)
+        {
+            throw new ArgumentException($"{refusal} RepeatFailed must be from 0 to {RepeatFailedMax}.");
+        }
+        if (options.RepeatFailedAfter < TimeSpan.Zero || options.RepeatFailedAfter > RepeatFailedAfterMax)
+        {
+            throw new ArgumentException($"{refusal} RepeatFailedAfter must be from zero to one day.");
+        }
         try
         {
             // A setting that the configuration lacks arrives as null.
@@ -47,6 +53,11 @@ internal sealed record Schedule(string Name, Timetable Timetable, ScheduleOption
         }
     }
 
-    public string IdOf(DateTimeOffset occurrence) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Name}@{occurrence.UtcDateTime:s}Z");
+    public string IdOf(DateTimeOffset occurrence, long? request) => request is { } revision
+        ? Keys.IdOf(revision)
+        : string.Create(CultureInfo.InvariantCulture, $"{Name}@{occurrence.UtcDateTime:s}Z");
+
+    /// <summary>When the repetition of a failed run is due, or else the next occurrence.</summary>
+    public DateTimeOffset NextStepOf(ScheduleRecord record) =>
+        record.Running?.FailedAt + Options.RepeatFailedAfter ?? record.Next;
 }

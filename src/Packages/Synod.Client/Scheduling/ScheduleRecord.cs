@@ -13,7 +13,7 @@ internal sealed record ScheduleRecord(
 {
     public const int HistoryMax = 10;
 
-    /// <summary>The claim that has no outcome yet.</summary>
+    /// <summary>The claim that has no outcome yet. Its attempt can have failed, and wait for the next one.</summary>
     public RunClaim? Running { get; init; }
 
     /// <summary>The occurrence of the last claim.</summary>
@@ -36,6 +36,7 @@ internal sealed record ScheduleRecord(
     /// <summary>Other values could overflow a calculation, and that exception would stop each instance.</summary>
     private bool IsSound =>
         Next >= DateTimeOffset.UnixEpoch && History.All(static outcome => outcome is not null)
+        && Running?.FailedAt?.Year is null or (>= 1970 and < 9999)
         && ClockDelay >= TimeSpan.Zero && ClockDelay <= ScheduleRules.ClockDelayMax
         && ClockSkew.Ticks >= -DateTime.MaxValue.Ticks && ClockSkew.Ticks <= DateTime.MaxValue.Ticks;
 
@@ -61,7 +62,22 @@ internal sealed record ScheduleRecord(
 }
 
 /// <summary>The right of one holder of the lock to start one occurrence once.</summary>
-internal sealed record RunClaim(DateTimeOffset Time, int Attempt, long Token, string Instance);
+internal sealed record RunClaim(DateTimeOffset Time, int Attempt, long Token, string Instance)
+{
+    /// <summary>The revision of the <see cref="ScheduleKeys.Request"/>; null for a time of the schedule.</summary>
+    public long? Request { get; init; }
+
+    /// <summary>How many attempts have failed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Failures { get; init; }
+
+    /// <summary>When this attempt has failed, if another one follows.</summary>
+    public DateTimeOffset? FailedAt { get; init; }
+
+    /// <summary>The request that the write of this claim must delete, so that it gets no second run.</summary>
+    [JsonIgnore]
+    public long? TakenRequest => this is { Attempt: 1, FailedAt: null } ? Request : null;
+}
 
 /// <summary>The outcome of an occurrence. Missed ones in a row share an entry, with the time of the last one.</summary>
 internal sealed record RecordedOutcome(DateTimeOffset Time, RunOutcome Outcome, int Count = 1)

@@ -33,7 +33,7 @@ internal sealed class ScheduleReport(Schedule schedule, ILogger log)
         }
         _sent = null;
         ScheduleMetrics.Count(schedule, outcome);
-        var id = schedule.IdOf(outcome.Time);
+        var id = schedule.IdOf(outcome.Time, outcome.Claim?.Request);
         switch (outcome.Outcome)
         {
             case RunOutcome.Succeeded:
@@ -60,7 +60,7 @@ internal sealed class ScheduleReport(Schedule schedule, ILogger log)
         var isAhead = _stored?.Newest?.Time - now.Latest > ScheduleRunner.WaitMax;
         if (isAhead && !_isAhead)
         {
-            log.RecordIsAhead(schedule.Name, _stored!.Next, schedule.Key);
+            log.RecordIsAhead(schedule.Name, _stored!.Next, schedule.Keys.Record);
         }
         _isAhead = isAhead;
     }
@@ -69,7 +69,7 @@ internal sealed class ScheduleReport(Schedule schedule, ILogger log)
     {
         if (reason != _waitsFor)
         {
-            log.JobWaits(schedule.Name, schedule.Key, reason);
+            log.JobWaits(schedule.Name, schedule.Keys.Record, reason);
         }
         _waitsFor = reason;
     }

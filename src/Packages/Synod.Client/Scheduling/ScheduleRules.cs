@@ -17,10 +17,11 @@ internal sealed class ScheduleRules(Schedule schedule, long token, string instan
 
     private Timetable Own => schedule.Timetable;
 
-    /// <summary>The record to store next; null if there is nothing to do before its next occurrence.</summary>
-    /// <param name="record">The stored record. The run of its claim, if it has one, has lost the lock.</param>
+    /// <summary>The record to store next; null if there is nothing to do before its next step.</summary>
+    /// <param name="record">The stored record. The attempt of its claim has failed, or has lost the lock.</param>
     /// <param name="now">The time.</param>
-    public ScheduleRecord? Decide(ScheduleRecord? record, TimeBounds now)
+    /// <param name="request">The waiting request of a further run.</param>
+    public ScheduleRecord? Decide(ScheduleRecord? record, TimeBounds now, long? request = null)
     {
         if (record is null)
         {
@@ -31,18 +32,59 @@ internal sealed class ScheduleRules(Schedule schedule, long token, string instan
         }
         if (record.Running is { } claim)
         {
-            return schedule.Options.RepeatInterrupted && claim.Attempt < AttemptsMax
-                ? record with { Running = new RunClaim(claim.Time, claim.Attempt + 1, token, instance) }
-                : record.With(RecordedOutcome.Of(claim, RunOutcome.Interrupted));
+            return claim.FailedAt is { } failedAt ? AfterFailure(record, now, failedAt) : AfterInterruption(record);
         }
         var changed = ExcuseClockDelay(record, now);
-        if (changed.Next <= now.Earliest)
+        var isDue = changed.Next <= now.Earliest;
+        // Requests and occurrences take turns, so that neither can starve the other.
+        var lastRun = record.History.FirstOrDefault(static each => each.Claim is not null)?.Claim;
+        if (request is not null && !(isDue && lastRun?.Request is not null))
+        {
+            changed = changed with { Running = new(now.Earliest, Attempt: 1, token, instance) { Request = request } };
+        }
+        else if (isDue)
         {
             changed = ClaimOrMiss(changed, now);
         }
         changed = AdoptTimetable(changed, now);
         return ReferenceEquals(changed, record) ? null : changed;
     }
+
+    /// <summary>Whether an attempt that has ended gets no outcome, because another one follows.</summary>
+    public bool IsRepeated(RecordedOutcome end) =>
+        end.Outcome == RunOutcome.Failed && end.Claim!.Failures < schedule.Options.RepeatFailed;
+
+    /// <summary>The claim stays, so that the next holder of the lock goes on with its repetitions.</summary>
+    public static ScheduleRecord AwaitRepetition(ScheduleRecord record, TimeBounds now) => record with
+    {
+        Running = record.Running! with { Failures = record.Running.Failures + 1, FailedAt = now.Earliest },
+    };
+
+    private ScheduleRecord? AfterFailure(ScheduleRecord record, TimeBounds now, DateTimeOffset failedAt)
+    {
+        if (record.Running!.Failures > schedule.Options.RepeatFailed) // A deployment has lowered the option.
+        {
+            return record.With(RecordedOutcome.Of(record.Running, RunOutcome.Failed));
+        }
+        // A clock that was set back ends the pause too. Otherwise it would stop the job.
+        return (now.Earliest - failedAt).Duration() >= schedule.Options.RepeatFailedAfter ? Repeat(record) : null;
+    }
+
+    private ScheduleRecord AfterInterruption(ScheduleRecord record) =>
+        schedule.Options.RepeatInterrupted && record.Running!.Attempt - record.Running.Failures < AttemptsMax
+            ? Repeat(record)
+            : record.With(RecordedOutcome.Of(record.Running!, RunOutcome.Interrupted));
+
+    private ScheduleRecord Repeat(ScheduleRecord record) => record with
+    {
+        Running = record.Running! with
+        {
+            Attempt = record.Running.Attempt + 1,
+            Token = token,
+            Instance = instance,
+            FailedAt = null,
+        },
+    };
 
     /// <summary>
     /// When the skew changes, the earlier clock can have jumped ahead by the former skew. That much lateness is excused
@@ -103,7 +145,8 @@ internal sealed class ScheduleRules(Schedule schedule, long token, string instan
             return record;
         }
         // A clock that is behind must not bring back an occurrence that has its outcome.
-        var from = record.Newest?.Time > now.Earliest ? record.Newest.Time : now.Earliest;
+        var from = record.History.Where(static each => each.Claim?.Request is null).Select(static each => each.Time)
+            .Append(now.Earliest).Max();
         return record with { Expression = Own.Expression, TimeZone = Own.Zone.Id, Next = Own.After(from) };
     }
 

@@ -45,31 +45,34 @@ internal sealed class ScheduleRunner(Schedule schedule, IScheduleTerm term)
             return;
         }
         var (record, revision) = await term.ReadAsync().ConfigureAwait(false);
-        if (_hasClaimed && record?.Running is { } claim && claim.Token == term.Token && !term.HasEnded)
+        var open = record?.Running is { FailedAt: null } ? record.Running : null;
+        if (_hasClaimed && open?.Token == term.Token && !term.HasEnded)
         {
             _hasClaimed = false;
-            var outcome = await term.RunJobAsync(claim).ConfigureAwait(false);
+            var outcome = await term.RunJobAsync(open).ConfigureAwait(false);
             await RecordAsync(outcome).ConfigureAwait(false);
             return;
         }
-        if (record?.Running is not null && _pauses < TakeoverPauses)
+        if (open is not null && _pauses < TakeoverPauses)
         {
             _pauses++;
             await term.PauseAsync("an earlier run has lost its lock, and has no outcome yet").ConfigureAwait(false);
             return;
         }
+        var request = await term.ReadRequestAsync().ConfigureAwait(false);
         var now = await term.ReadTimeAsync().ConfigureAwait(false);
         if (term.HasEnded)
         {
             return; // A claim would only be interrupted. The next holder can run the occurrence.
         }
-        if (_rules.Decide(record, now) is { } changed)
+        if (_rules.Decide(record, now, request) is { } changed)
         {
             _hasClaimed |= changed.Running is not null;
             await term.WriteAsync(changed, revision, needsLock: true).ConfigureAwait(false);
             return;
         }
-        var until = record!.Next - now.Earliest < WaitMax ? record.Next : now.Earliest + WaitMax;
+        var next = schedule.NextStepOf(record!);
+        var until = next - now.Earliest < WaitMax ? next : now.Earliest + WaitMax;
         await term.WaitAsync(now.Earliest, until).ConfigureAwait(false);
     }
 
@@ -91,7 +94,10 @@ internal sealed class ScheduleRunner(Schedule schedule, IScheduleTerm term)
                 var (record, revision) = await term.ReadAsync().ConfigureAwait(false);
                 if (record is not null && record.Running == outcome.Claim)
                 {
-                    await term.WriteAsync(record.With(outcome), revision, needsLock).ConfigureAwait(false);
+                    var changed = _rules.IsRepeated(outcome)
+                        ? ScheduleRules.AwaitRepetition(record, await term.ReadTimeAsync().ConfigureAwait(false))
+                        : record.With(outcome);
+                    await term.WriteAsync(changed, revision, needsLock).ConfigureAwait(false);
                 }
                 return;
             }

@@ -26,7 +26,7 @@ internal sealed class ScheduleService(HostedJob job) : BackgroundService
             try
             {
                 var held = await job.Client.Queue
-                    .EnterAsync(job.Schedule.RunnerLock, ScheduleTerm.ThisInstance, stoppingToken)
+                    .EnterAsync(job.Schedule.Keys.RunnerLock, ScheduleTerm.ThisInstance, stoppingToken)
                     .ConfigureAwait(false);
                 var term = new ScheduleTerm(job, held, _report, stoppingToken);
                 // The lock is released after the run has ended, so the next instance does not start before.

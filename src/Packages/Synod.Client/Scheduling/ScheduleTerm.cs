@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Synod.Client.Coordination;
 
@@ -17,6 +16,9 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
     private readonly CancellationTokenSource _ended;
     private readonly CancellationTokenSource _disposed = new();
     private Task _overrun = Task.CompletedTask;
+
+    /// <summary>The revision of the store at the last read of the request.</summary>
+    private long _requestReadAt;
 
     public ScheduleTerm(HostedJob job, Ownership held, ScheduleReport report, CancellationToken stopping)
     {
@@ -40,6 +42,8 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
 
     private Schedule Schedule => _job.Schedule;
 
+    private ScheduleKeys Keys => Schedule.Keys;
+
     private SynodClient Client => _job.Client;
 
     private ILogger Log => _job.Log;
@@ -47,25 +51,25 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
     /// <summary>Reads and writes are not cancelled, because a stopping instance still records its last run.</summary>
     public async Task<(ScheduleRecord? Record, long Revision)> ReadAsync()
     {
-        if (await Client.Keys.GetAsync(Schedule.Key).ConfigureAwait(false) is not { } entry)
+        if (await Client.Keys.GetAsync(Keys.Record).ConfigureAwait(false) is not { } entry)
         {
             _report.Stored(null);
             return (null, 0);
         }
-        try
-        {
-            var record = ScheduleRecord.Read(entry.Value);
-            _report.Stored(record);
-            return (record, entry.Revision);
-        }
-        catch (JsonException e)
-        {
-            throw new SynodException("its key has other data; delete that key, or choose another name", e);
-        }
+        var record = ScheduleKeys.RecordOf(entry);
+        _report.Stored(record);
+        return (record, entry.Revision);
+    }
+
+    public async Task<long?> ReadRequestAsync()
+    {
+        var waiting = await Client.Keys.ListAsync(Keys.Request, _stopping).ConfigureAwait(false);
+        _requestReadAt = waiting.Revision;
+        return waiting.Entries is [var request] ? request.Revision : null;
     }
 
     public async Task<bool> IsOverrunAsync() =>
-        (await Client.Queue.FindOwnerAsync(Schedule.OverrunLock, _stopping).ConfigureAwait(false)).Owner is not null;
+        (await Client.Queue.FindOwnerAsync(Keys.OverrunLock, _stopping).ConfigureAwait(false)).Owner is not null;
 
     public async Task<TimeBounds> ReadTimeAsync()
     {
@@ -77,11 +81,15 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
 
     public async Task WriteAsync(ScheduleRecord record, long revision, bool needsLock)
     {
-        var key = Schedule.Key;
+        var key = Keys.Record;
         var change = new KeyTransaction().IfRevision(key, revision).Put(key, record.Write()).UseReserve(key);
         if (needsLock)
         {
             change.IfHeld(_held);
+        }
+        if (record.Running?.TakenRequest is { } request)
+        {
+            change.IfRevision(Keys.Request, request).Delete(Keys.Request);
         }
         _report.Sending(record);
         (await Client.Keys.CommitAsync(change).ConfigureAwait(false)).EnsureDone();
@@ -91,8 +99,8 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
 
     public async Task<RecordedOutcome> RunJobAsync(RunClaim claim)
     {
-        var local = TimeZoneInfo.ConvertTime(claim.Time, Schedule.Timetable.Zone);
-        var run = new ScheduledRun(Schedule.IdOf(claim.Time), local, claim.Attempt, _held);
+        var local = Schedule.Timetable.InZone(claim.Time);
+        var run = new ScheduledRun(Schedule.IdOf(claim.Time, claim.Request), local, claim.Attempt, _held);
         Log.RunBegins(run.Id, run.Attempt, Token);
         var began = Stopwatch.GetTimestamp();
         var work = Task.Run(() => InvokeAsync(run)); // The job can block its thread.
@@ -109,7 +117,16 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
     public async Task WaitAsync(DateTimeOffset now, DateTimeOffset until)
     {
         _report.Works();
-        await Client.Clock.WaitAsync(now, until, _ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var woken = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
+        var time = Client.Clock.WaitAsync(now, until, woken.Token);
+        var request = ScheduleKeys.ChangeAsync(Client.Keys, Keys.Request, _requestReadAt, woken.Token);
+        var first = await Task.WhenAny(time, request).ConfigureAwait(false);
+        await woken.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(time, request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (first == request && request.IsFaulted)
+        {
+            await request.ConfigureAwait(false); // Its exception makes the runner pause.
+        }
     }
 
     public async Task PauseAsync(string reason)
@@ -160,7 +177,7 @@ internal sealed class ScheduleTerm : IScheduleTerm, IAsyncDisposable
         {
             try
             {
-                var held = await Client.Locks.AcquireAsync(Schedule.OverrunLock, cancellation).ConfigureAwait(false);
+                var held = await Client.Locks.AcquireAsync(Keys.OverrunLock, cancellation).ConfigureAwait(false);
                 await using (held.ConfigureAwait(false))
                 {
                     await Task.Delay(Timeout.InfiniteTimeSpan, held.Lost).WaitAsync(cancellation)

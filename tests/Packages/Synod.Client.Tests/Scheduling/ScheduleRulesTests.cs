@@ -18,6 +18,10 @@ public sealed class ScheduleRulesTests
     [InlineData("job", "H 3 * * *", "UTC", "no cron expression")]
     [InlineData("job", null, "UTC", "no cron expression")]
     [InlineData("job", "0 3 * * ? *", "UTC", "no year")]
+    [InlineData("job", "0 0 9 ? * 2-6", "UTC", "as names")]
+    [InlineData("job", "0 9 ? * MON,6", "UTC", "as names")]
+    [InlineData("job", "0 0 9 ? * 6#3", "UTC", "as names")]
+    [InlineData("job", "0 0 9 ? * 6L", "UTC", "as names")]
     [InlineData("job", "0 3 30 2 *", "UTC", "never occurs")]
     [InlineData("job", Nightly, "Europe/Atlantis", "time zone")]
     [InlineData("job", Nightly, null, "time zone")]
@@ -31,6 +35,8 @@ public sealed class ScheduleRulesTests
     [InlineData("00 03 * * mon-sun")]
     [InlineData("0 0 3 * * ?")]
     [InlineData("0 0 3 ? * *")]
+    [InlineData("0 0 3 ? * FRI#1")]
+    [InlineData("0 0 3 * * 1-5")]
     public void An_expression_is_read_as_people_write_it(string cron) =>
         Assert.Equal(At("01-01 03:00"), new Timetable(cron, "UTC").After(At("01-01 00:00")));
 
@@ -49,6 +55,50 @@ public sealed class ScheduleRulesTests
         var timetable = new Timetable(cron, "Europe/Berlin");
         Assert.Equal(At(first), timetable.After(At(from)));
         Assert.Equal(At(second), timetable.After(At(first)));
+    }
+
+    [Fact]
+    [Trait("System", "Linux")]
+    public void A_record_that_has_stuck_at_a_change_of_the_clocks_goes_on()
+    {
+        _options.TimeZone = "Europe/Dublin";
+        var stuck = At("03-28 00:00");
+        _record = new("0 * * * *", "Europe/Dublin", stuck, [new(stuck, RunOutcome.Missed, 100_000)]);
+        Assert.Equal([At("03-28 05:00")], Runs("0 * * * *", "03-28 05:01"));
+        Assert.Equal(At("03-28 06:00"), _record.Next);
+    }
+
+    [Fact]
+    public void Requests_and_due_occurrences_take_turns()
+    {
+        Runs("* * * * *", "01-01 00:00");
+        var rules = new ScheduleRules(Schedule.Of("job", "* * * * *", _options), token: 7, "a");
+        List<long?> requests = [];
+        for (var minute = 1; minute <= 4; minute++)
+        {
+            var now = At($"01-01 00:0{minute}");
+            while (_record!.Running is null)
+            {
+                _record = rules.Decide(_record, new(now, now), request: minute);
+            }
+            requests.Add(_record.Running.Request);
+            _record = _record.With(RecordedOutcome.Of(_record.Running, RunOutcome.Succeeded));
+        }
+        Assert.Equal([1, null, 3, null], requests);
+    }
+
+    [Theory]
+    [InlineData("01-01 03:00:09", false)]
+    [InlineData("01-01 03:00:10", true)]
+    [InlineData("01-01 01:00:00", true)]
+    public void A_failed_run_waits_for_its_pause_unless_the_clock_was_set_back(string now, bool isRepeated)
+    {
+        _options.RepeatFailed = 1;
+        Runs(Nightly, "01-01 00:00");
+        var rules = new ScheduleRules(Schedule.Of("job", Nightly, _options), token: 7, "a");
+        var due = new TimeBounds(At("01-01 03:00"), At("01-01 03:00"));
+        var failed = ScheduleRules.AwaitRepetition(rules.Decide(_record, due)!, due);
+        Assert.Equal(isRepeated, rules.Decide(failed, new(At(now), At(now)))?.Running?.Attempt == 2);
     }
 
     [Fact]
