@@ -60,6 +60,14 @@ public sealed class LockRuleTests
             DailyRunsOf(calls).Select(static run => run.AddSeconds(-run.Second)));
     }
 
+    [Theory]
+    [InlineData(23, 0)]
+    [InlineData(130, 120)]
+    public void A_run_that_has_waited_counts_for_the_period_in_which_it_starts(int waitedHours, int periodHours) =>
+        Assert.Equal(
+            DateTimeOffset.UnixEpoch.AddHours(periodHours),
+            LastRun.PeriodOf(DateTimeOffset.UnixEpoch, TimeSpan.FromHours(waitedHours), TimeSpan.FromDays(1)));
+
     private static List<DateTimeOffset> DailyRunsOf(IEnumerable<DateTimeOffset> calls)
     {
         List<DateTimeOffset> runs = [];

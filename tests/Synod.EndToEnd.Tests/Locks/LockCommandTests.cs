@@ -165,6 +165,21 @@ public sealed class LockCommandTests(ITestOutputHelper output) : IAsyncLifetime
         "exit 0\nexit 0\nexit 5\nexit 0\nalone\nexit 0\nsummer\nexit 0\nexit 125");
 
     [Fact]
+    public Task The_calls_behind_a_hanging_run_get_one_run() => ExpectAsync(
+        """
+        often() { lock --once-per 2s job -- "$@" >/dev/null; }
+        waiting() { etcdctl --endpoints "$SYNOD_ENDPOINTS" get --prefix --keys-only job/ | grep -c job/; }
+        often timeout 100 sh -c 'echo >began; until [ -e go ]; do sleep 0.1; done' &
+        await began
+        for call in 2 3 4; do
+          sleep 2; often sh -c 'echo run >>runs' &
+          until [ $(waiting) = $call ]; do sleep 0.1; done
+        done
+        echo >go; wait; cat runs
+        """,
+        "run");
+
+    [Fact]
     public async Task It_logs_in_over_TLS_and_keeps_the_password()
     {
         await using var secured = new SecuredCluster();
