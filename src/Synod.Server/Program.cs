@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Hosting.WindowsServices;
 using Synod.Hosting.Limits;
 using Synod.Server.CommandLine;
@@ -24,5 +25,15 @@ if (OperatingSystem.IsWindows() && args is [ServeCommand.Name, ..] && WindowsSer
 if (OperatingSystem.IsWindows())
 {
     WindowsConsole.Prepare();
+}
+else
+{
+    Console.OutputEncoding = Encoding.UTF8; // The character set of a locale would replace letters in exported text.
+}
+if (OperatingSystem.IsLinux() && OwnArguments.FirstOtherThanUtf8(args) is { } place)
+{
+    await Console.Error.WriteLineAsync(
+        $"synod: argument {place} is not UTF-8. synod put takes other bytes from standard input").ConfigureAwait(false);
+    return SynodCommandLine.ExitCodeUsage;
 }
 return await SynodCommandLine.RunAsync(args).ConfigureAwait(false);

@@ -62,6 +62,8 @@ public sealed class WrittenSettingsTests
         "--config-file: x is neither JSON nor YAML (line 1): remove the lines with ```")]
     [InlineData("name:\u00A0a\ndata-dir: d",
         "--config-file: x is neither JSON nor YAML (line 1): replace the no-break space after the colon by a space")]
+    [InlineData("data-dir: caf\uFFFD",
+        "x: data-dir (line 1): the value has bytes that are not UTF-8; save it as UTF-8")]
     public void A_mistake_names_its_cause_and_its_line(string file, string line)
     {
         Assert.Null(ServeOptionsReader.Read(Sources(file), out var errors));

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Synod.Client;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
+using Synod.Server.CommandLine;
 using Synod.Server.Trust;
 
 namespace Synod.Server.Actions;
@@ -25,10 +26,10 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     private EndpointCheck Check => field ??= new(endpoints, timeout, Credentials);
 
     /// <summary>Writes one key.</summary>
-    public Task<int> PutAsync(string key, string value, CancellationToken cancellation) =>
+    public Task<int> PutAsync(string key, StoredValue value, CancellationToken cancellation) =>
         ChangeAsync(async client =>
         {
-            var request = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
+            var request = KeyTransaction.PutOf(key, value, lease: 0);
             var answer = await client.PutAsync(request, cancellation).ConfigureAwait(false);
             await output.WriteLineAsync($"OK, revision {answer.Header?.Revision}").ConfigureAwait(false);
         }, cancellation);
@@ -115,13 +116,21 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
                 await output.WriteLineAsync(JsonText.Of(whole)).ConfigureAwait(false);
                 return;
             }
+            if (options.Raw)
+            {
+                var found = await client.RangeAsync(request, cancellation).ConfigureAwait(false);
+                var pair = found.Kvs.SingleOrDefault()
+                    ?? throw new UserErrorException($"there is no key {options.Key}", ExitCode.Failed);
+                StandardStreams.Write(output, pair.Value.Span);
+                return;
+            }
             long count = -1;
             var more = false;
             await foreach (var page in RangePages.ReadAsync(client, request, cancellation).ConfigureAwait(false))
             {
                 count = count < 0 ? page.Count : count;
                 more = page.More;
-                await PrintAsync(page, options.KeysOnly).ConfigureAwait(false);
+                Print(page, options.KeysOnly);
             }
             if (more)
             {
@@ -129,14 +138,14 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             }
         }, cancellation);
 
-    private async Task PrintAsync(RangeResponse page, bool keysOnly)
+    private void Print(RangeResponse page, bool keysOnly)
     {
         foreach (var pair in page.Kvs)
         {
-            await output.WriteLineAsync(pair.Key.ToStringUtf8()).ConfigureAwait(false);
+            StandardStreams.WriteLine(output, pair.Key.Span);
             if (!keysOnly)
             {
-                await output.WriteLineAsync(pair.Value.ToStringUtf8()).ConfigureAwait(false);
+                StandardStreams.WriteLine(output, pair.Value.Span);
             }
         }
     }
@@ -160,8 +169,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
                     ThrowIfCanceled(answer);
                     foreach (var change in answer.Events)
                     {
-                        await output.WriteLineAsync(json ? JsonText.Of(change) : PlainText(change))
-                            .ConfigureAwait(false);
+                        Print(change, json);
                     }
                     await output.FlushAsync(CancellationToken.None).ConfigureAwait(false);
                 }
@@ -216,10 +224,21 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
         throw new EtcdException(StatusCode.Cancelled, RequestOutcome.NotDone, "the server ended the watch: " + reason);
     }
 
-    private static string PlainText(Event change) =>
-        change.Type == Event.Types.EventType.Delete
-            ? $"DELETE\n{change.Kv.Key.ToStringUtf8()}"
-            : $"PUT\n{change.Kv.Key.ToStringUtf8()}\n{change.Kv.Value.ToStringUtf8()}";
+    private void Print(Event change, bool json)
+    {
+        if (json)
+        {
+            output.WriteLine(JsonText.Of(change));
+            return;
+        }
+        var isPut = change.Type == Event.Types.EventType.Put;
+        output.WriteLine(isPut ? "PUT" : "DELETE");
+        StandardStreams.WriteLine(output, change.Kv.Key.Span);
+        if (isPut)
+        {
+            StandardStreams.WriteLine(output, change.Kv.Value.Span);
+        }
+    }
 
     private Task<int> ReadAsync(Func<EtcdClient, Task> action, CancellationToken cancellation) =>
         GuardedAsync(action, isChange: false, cancellation);

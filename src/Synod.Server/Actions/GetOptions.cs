@@ -16,6 +16,9 @@ internal sealed record GetOptions(string Key)
     /// <summary>Whether to omit the values.</summary>
     public bool KeysOnly { get; init; }
 
+    /// <summary>Whether to print only the bytes of the value.</summary>
+    public bool Raw { get; init; }
+
     /// <summary>Whether the node may answer from its own state, which can be stale.</summary>
     public bool Serializable { get; init; }
 

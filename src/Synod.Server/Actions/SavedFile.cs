@@ -1,4 +1,5 @@
 using Synod.Hosting.Upkeep;
+using Synod.Storage.Disks;
 
 namespace Synod.Server.Actions;
 
@@ -16,11 +17,12 @@ internal static class SavedFile
     public static async Task<T> WriteAsync<T>(
         string file, bool force, Action<string> syncDirectory, Func<FileStream, Task<T>> write)
     {
+        var unfinished = file + UnfinishedEnding;
+        RequirePlain(file, unfinished);
         if (File.Exists(file) && !force)
         {
             throw new IOException($"{file} already exists; --force replaces it");
         }
-        var unfinished = file + UnfinishedEnding;
         var stream = Create(unfinished);
         await using (stream.ConfigureAwait(false))
         {
@@ -39,6 +41,24 @@ internal static class SavedFile
             }
             syncDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
             return result;
+        }
+    }
+
+    /// <summary>A rename would put the data in the place of a link or of <c>/dev/null</c>, and not behind it.</summary>
+    /// <exception cref="IOException">A path names something else than a plain or a new file.</exception>
+    public static void RequirePlain(params ReadOnlySpan<string> paths)
+    {
+        foreach (var path in paths)
+        {
+            if (path == "-")
+            {
+                throw new IOException("this command cannot write to standard output; name a file");
+            }
+            if (Directory.Exists(path) || new FileInfo(path).LinkTarget is not null
+                || (OperatingSystem.IsLinux() && LinuxCalls.IsSpecialFile(path)))
+            {
+                throw new IOException($"{path} is a directory, a link, a pipe or a device; name a plain file");
+            }
         }
     }
 

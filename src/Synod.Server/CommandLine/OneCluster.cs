@@ -15,6 +15,10 @@ internal sealed class OneCluster
 
     public bool IsKnown => _known is not null;
 
+    public static UserErrorException OtherProgramAt(string endpoint) => new(
+        $"the server at {endpoint} is not Synod. Name the addresses of Synod with --endpoints",
+        SynodCommandLine.ExitCodeFailure);
+
     /// <summary>Whether an endpoint has named another cluster than this one.</summary>
     public bool Excludes(ClusterMark? cluster) => cluster is not null && _known?.Cluster.Contradicts(cluster) == true;
 

@@ -51,11 +51,11 @@ internal static class SynodCommandLine
     {
         // No response files, because a key or a value may begin with "@".
         var parsed = BuildRoot().Parse(
-            ServeCommand.WithTwoDashes(args),
+            EmptyWords.Separate(ServeCommand.WithTwoDashes(args)),
             new ParserConfiguration { ResponseFileTokenReplacer = null });
         var asksForHelp = parsed.Action is not null && parsed.Action.ClearsParseErrors;
         var mistake = asksForHelp ? null
-            : UnknownWords.Describe(parsed, args)
+            : UnknownWords.Describe(parsed, args) ?? EmptyWords.Describe(parsed)
                 ?? (parsed.Errors.Count > 0 ? Readable(parsed.Errors[0].Message) : null);
         if (mistake is not null)
         {
@@ -97,7 +97,7 @@ internal static class SynodCommandLine
             }
             return e.ExitCode;
         }
-        catch (BackupException e)
+        catch (Exception e) when (e is BackupException or IOException or UnauthorizedAccessException)
         {
             await error.WriteLineAsync($"synod: {e.Message}").ConfigureAwait(false);
             return ExitCodeFailure;

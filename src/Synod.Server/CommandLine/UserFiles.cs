@@ -57,12 +57,14 @@ internal static class UserFiles
     }
 
     /// <summary>Replaces a file in one step. Only its owner can read it.</summary>
-    public static void Write(string path, string text) => Use(() =>
+    public static void Write(string path, string text) => Write(path, Encoding.UTF8.GetBytes(text));
+
+    private static void Write(string path, byte[] content) => Use(() =>
     {
         PrivateFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         using (var file = PrivateFiles.Open(path + ".new", FileMode.Create))
         {
-            file.Write(Encoding.UTF8.GetBytes(text));
+            file.Write(content);
         }
         File.Move(path + ".new", path, overwrite: true);
     });
@@ -71,7 +73,7 @@ internal static class UserFiles
     {
         foreach (var file in files)
         {
-            Write(Path.Combine(folder, Path.GetFileName(file)), Use(() => File.ReadAllText(file)));
+            Write(Path.Combine(folder, Path.GetFileName(file)), Use(() => File.ReadAllBytes(file)));
         }
     }
 }

@@ -26,6 +26,7 @@ internal static class BenchCommand
             "  synod bench put --clients 64 --seconds 10 --endpoints 127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379\n" +
             "  synod bench get --fill --clients 256 --warmup 200000\n" +
             "  synod bench put --clients 64 --connections 64 --leader --json\n\n" +
+            "Puts replace the keys k000000000000000, k000000000000001 and so on, and leave them in the store.\n" +
             "The exit code is 1 if a request failed. Run it on an idle machine, warm up (--warmup 200000), and compare\n" +
             "only runs with the same numbers of clients and connections, because these change the cost of a request.");
         options.AddTo(command);

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
+using Synod.Client;
 using Synod.Client.Etcd;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
@@ -22,17 +24,19 @@ internal static class ClientCommands
         var key = new Argument<string>("key") { Description = "The key." };
         var value = new Argument<string?>("value")
         {
-            Description = "The value. Without it, standard input is read.",
+            Description = "The value. Without it, the bytes of standard input are stored.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("put", "Write one key.\n\n  synod put greeting hello\n  date | synod put now")
         {
-            key, value,
+            key, value.MayBeEmpty(),
         };
         Bind(command, async (parsed, actions, cancellation) =>
         {
-            var text = parsed.GetValue(value) ?? await Console.In.ReadToEndAsync(cancellation).ConfigureAwait(false);
-            return await actions.PutAsync(parsed.GetRequiredValue(key), text, cancellation).ConfigureAwait(false);
+            StoredValue bytes = parsed.GetValue(value) is { } text
+                ? Encoding.UTF8.GetBytes(text)
+                : await StandardStreams.ReadValueAsync(cancellation).ConfigureAwait(false);
+            return await actions.PutAsync(parsed.GetRequiredValue(key), bytes, cancellation).ConfigureAwait(false);
         });
         return command;
     }
@@ -49,6 +53,10 @@ internal static class ClientCommands
         var revision = Number("--rev", "Read the store at this revision (0: the latest).");
         var limit = Number("--limit", "Print at most this many keys (0: all).");
         var keysOnly = new Option<bool>("--keys-only") { Description = "Print no values." };
+        var raw = new Option<bool>("--raw")
+        {
+            Description = "Print only the bytes of the value, without a line break. A missing key is an error.",
+        };
         var serializable = new Option<bool>("--serializable")
         {
             Description = "Read from one node only. This works without a majority; the data may be out of date.",
@@ -56,10 +64,18 @@ internal static class ClientCommands
         var command = new Command(
             "get",
             "Print keys and values, one per line. Nothing is printed for a missing key.\n\n" +
-            "  synod get greeting\n  synod get --prefix users/ --keys-only --limit 10")
+            "  synod get greeting\n  synod get --prefix users/ --keys-only --limit 10\n" +
+            "  synod get logo --raw > logo.png")
         {
-            key, prefix, revision, limit, keysOnly, serializable, json,
+            key.MayBeEmpty(), prefix, revision, limit, keysOnly, raw, serializable, json,
         };
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(raw) && new[] { prefix, keysOnly, json }.Any(result.GetValue))
+            {
+                result.AddError("--raw prints one value, so leave out --prefix, --keys-only and --json");
+            }
+        });
         Bind(command, (parsed, actions, cancellation) => actions.GetAsync(
             new GetOptions(parsed.GetRequiredValue(key))
             {
@@ -67,6 +83,7 @@ internal static class ClientCommands
                 Revision = parsed.GetValue(revision),
                 Limit = parsed.GetValue(limit),
                 KeysOnly = parsed.GetValue(keysOnly),
+                Raw = parsed.GetValue(raw),
                 Serializable = parsed.GetValue(serializable),
                 Json = parsed.GetValue(json),
             },
@@ -77,27 +94,41 @@ internal static class ClientCommands
     /// <summary>`synod del`.</summary>
     public static Command Delete()
     {
-        var key = new Argument<string>("key") { Description = "The key, or with --prefix the start of keys." };
+        var key = new Argument<string?>("key")
+        {
+            Description = "The key, or with --prefix the start of keys.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var prefix = Prefix();
+        var all = new Option<bool>("--all") { Description = "Delete all keys, including those of locks." };
         var inParts = new Option<bool>("--in-parts")
         {
-            Description = "With --prefix: use many short writes, which delay no other client. Others can see the "
-                + "state between them.",
+            Description = "With --prefix or --all: use many short writes, which delay no other client. Others can "
+                + "see the state between them.",
         };
         var command = new Command("del", "Delete a key, or with --prefix all keys that begin with it.")
         {
-            key, prefix, inParts,
+            key.MayBeEmpty(), prefix, all, inParts,
         };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(inParts) && !result.GetValue(prefix))
+            if (result.GetValue(key) is "")
             {
-                result.AddError("--in-parts needs --prefix");
+                result.AddError("<key> is empty; check the variables of your script, or write --all for all keys");
+            }
+            else if (result.GetValue(all) == (result.GetValue(key) is not null))
+            {
+                result.AddError("name either a key, or --all for all keys");
+            }
+            else if (result.GetValue(inParts) && !result.GetValue(prefix) && !result.GetValue(all))
+            {
+                result.AddError("--in-parts needs --prefix or --all");
             }
         });
         Bind(command, (parsed, actions, cancellation) => parsed.GetValue(inParts)
-            ? actions.DeleteInPartsAsync(parsed.GetRequiredValue(key), cancellation)
-            : actions.DeleteAsync(parsed.GetRequiredValue(key), parsed.GetValue(prefix), cancellation));
+            ? actions.DeleteInPartsAsync(parsed.GetValue(key) ?? "", cancellation)
+            : actions.DeleteAsync(
+                parsed.GetValue(key) ?? "", parsed.GetValue(prefix) || parsed.GetValue(all), cancellation));
         return command;
     }
 
@@ -116,7 +147,7 @@ internal static class ClientCommands
             "Print changes until Ctrl-C: PUT or DELETE, the key, and the value of a put. If the connection breaks,\n" +
             "the watch continues at another endpoint without gaps or repetitions.\n\n  synod watch --prefix users/ --rev 1")
         {
-            key, prefix, revision, json,
+            key.MayBeEmpty(), prefix, revision, json,
         };
         Bind(command, (parsed, actions, cancellation) => actions.WatchAsync(
             parsed.GetRequiredValue(key), parsed.GetValue(prefix), parsed.GetValue(revision), parsed.GetValue(json),
@@ -156,7 +187,10 @@ internal static class ClientCommands
             "cluster, no TLS or users, certificates that end or would be refused, wrong clocks, slow disks, limits\n" +
             "that are nearly reached, missing backups, mixed versions, and members that do not answer. The exit\n" +
             "code is 0 if nothing was found, and 1 after a finding or if the cluster could not be checked.\n\n" +
-            "  synod check --endpoints 10.0.0.1:2379\n  synod check --json --ignore no_tls") { json, ignore };
+            "  synod check --endpoints 10.0.0.1:2379\n  synod check --json --ignore no_tls")
+        {
+            json, ignore.MayBeEmpty(),
+        };
         Bind(
             command,
             async (parsed, actions, cancellation) =>

@@ -64,7 +64,7 @@ internal static class LockCommand
         var command = new Command(
             Name, "Run a command under a lock, and end its processes before the lock can pass on. It needs Linux.")
         {
-            name, program, noWait, oncePer, timeToLive, keepUser, endpoints, timeout,
+            name, program.MayBeEmpty(), noWait, oncePer, timeToLive, keepUser, endpoints, timeout,
         };
         var credentials = new CredentialOptions(command);
         HelpWithExamples.AddTo(command, Examples);
@@ -72,7 +72,7 @@ internal static class LockCommand
         {
             Validate(parsed, parsed.GetRequiredValue(name), parsed.GetRequiredValue(program));
             var options = new LockOptions(
-                parsed.GetRequiredValue(name), ProcessStart.BytesOf(parsed.GetRequiredValue(program)),
+                parsed.GetRequiredValue(name), OwnArguments.BytesOf(parsed.GetRequiredValue(program)),
                 ReadTime(parsed, timeToLive, TimeToLiveHoursMax)!.Value, ReadTime(parsed, oncePer, PeriodHoursMax),
                 Waits: !parsed.GetValue(noWait), KeepsUser: parsed.GetValue(keepUser));
             var client = credentials.Use(parsed, settings =>
@@ -91,7 +91,7 @@ internal static class LockCommand
     {
         // Without the dashes, an option of the program could be taken for one of synod.
         var afterDashes = parsed.Tokens.SkipWhile(static token => token.Type != TokenType.DoubleDash).Skip(1);
-        if (name.Length == 0 || afterDashes.Count() != program.Length)
+        if (afterDashes.Count() != program.Length)
         {
             throw new UserErrorException(["name one lock, and put -- before the command: synod lock NAME -- COMMAND"]);
         }

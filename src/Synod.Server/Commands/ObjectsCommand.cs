@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.ObjectFiles;
 using Synod.Storage.Disks;
@@ -99,6 +100,7 @@ internal static class ObjectsCommand
         {
             var path = parsed.GetRequiredValue(file);
             var unfinished = path + UnfinishedEnding;
+            SavedFile.RequirePlain(path, unfinished);
             if (File.Exists(path))
             {
                 throw new UserErrorException($"{path} already exists", SynodCommandLine.ExitCodeFailure);

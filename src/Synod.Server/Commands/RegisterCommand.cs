@@ -53,13 +53,18 @@ internal static class RegisterCommand
             async (parsed, client) =>
             {
                 var value = await client.SendAsync("GET", parsed.GetRequiredValue(key)).ConfigureAwait(false);
-                return value.IsNull ? ExitCode.Failed : await PrintAsync(parsed, (string)value!).ConfigureAwait(false);
+                if (value.IsNull)
+                {
+                    return ExitCode.Failed;
+                }
+                StandardStreams.WriteLine(parsed.InvocationConfiguration.Output, (byte[])value!);
+                return ExitCode.Ok;
             });
     }
 
     private static Command Set()
     {
-        var (key, value, time) = (Key(), Text("value", "The value."), TimeToLive());
+        var (key, value, time) = (Key(), Text("value", "The value.").MayBeEmpty(), TimeToLive());
         return Bind(new Command("set", "Write a key.") { key, value, time }, async (parsed, client) =>
         {
             object[] arguments = [parsed.GetRequiredValue(key), parsed.GetRequiredValue(value)];
@@ -81,8 +86,9 @@ internal static class RegisterCommand
 
     private static Command CompareAndSet()
     {
-        var (key, expected, value) = (
-            Key(), Text("expected", "The value that the key must have."), Text("value", "The new value."));
+        var key = Key();
+        var expected = Text("expected", "The value that the key must have.").MayBeEmpty();
+        var value = Text("value", "The new value.").MayBeEmpty();
         return Bind(
             new Command("cas", "Write a key if it has the expected value. The exit code is 1 if it has another one.")
             {
@@ -130,7 +136,7 @@ internal static class RegisterCommand
             var keys = RegisterKeys.ScanAsync(client, parsed.GetValue(prefix) ?? "");
             await foreach (var key in keys.ConfigureAwait(false))
             {
-                await PrintAsync(parsed, System.Text.Encoding.UTF8.GetString(key)).ConfigureAwait(false);
+                StandardStreams.WriteLine(parsed.InvocationConfiguration.Output, key);
             }
             return ExitCode.Ok;
         });
@@ -138,35 +144,21 @@ internal static class RegisterCommand
 
     private static Command Export()
     {
-        var (file, prefix) = (Text("file", "The file. It must not exist."), Prefix());
+        var (file, prefix) = (Text("file", "The new file."), Prefix());
+        var force = new Option<bool>("--force") { Description = "Replace the file if it exists." };
         return Bind(
             new Command(
                 "export", "Write all keys except locks to a file, as commands that a Redis understands too.")
             {
-                file, prefix,
+                file, prefix, force,
             },
             async (parsed, client) =>
             {
-                var path = parsed.GetRequiredValue(file);
-                var count = 0L;
-                var isComplete = false;
-                var into = Open(path, FileMode.CreateNew);
-                try
-                {
-                    count = await RegisterFile.ExportAsync(
-                        client, parsed.GetValue(prefix) ?? "", into, parsed.InvocationConfiguration.Error)
-                        .ConfigureAwait(false);
-                    FileSync.Run(into);
-                    isComplete = true;
-                }
-                finally
-                {
-                    await into.DisposeAsync().ConfigureAwait(false);
-                    if (!isComplete)
-                    {
-                        File.Delete(path); // Half a backup could be taken for a whole one.
-                    }
-                }
+                var count = await SavedFile.WriteAsync(
+                    parsed.GetRequiredValue(file), parsed.GetValue(force), DirectorySync.Run,
+                    into => RegisterFile.ExportAsync(
+                        client, parsed.GetValue(prefix) ?? "", into, parsed.InvocationConfiguration.Error))
+                    .ConfigureAwait(false);
                 return await PrintAsync(parsed, string.Create(CultureInfo.InvariantCulture, $"exported {count} keys"))
                     .ConfigureAwait(false);
             });
@@ -196,7 +188,8 @@ internal static class RegisterCommand
                         parsed, string.Create(CultureInfo.InvariantCulture, $"imported {keys} keys"))
                         .ConfigureAwait(false);
                 }
-                await using var from = Open(parsed.GetRequiredValue(file), FileMode.Open);
+                await using var from = await ImportInput
+                    .OpenAsync(parsed.GetRequiredValue(file), CancellationToken.None).ConfigureAwait(false);
                 var count = await RegisterImport.RunAsync(client, from, parsed.InvocationConfiguration.Error)
                     .ConfigureAwait(false);
                 return await PrintAsync(parsed, string.Create(CultureInfo.InvariantCulture, $"ran {count} commands"))
@@ -217,18 +210,6 @@ internal static class RegisterCommand
         return command;
     }
 
-    private static FileStream Open(string path, FileMode mode)
-    {
-        try
-        {
-            return mode == FileMode.Open ? File.OpenRead(path) : PrivateFiles.Open(path, mode);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new UserErrorException(e.Message, SynodCommandLine.ExitCodeFailure);
-        }
-    }
-
     private static string Milliseconds(string text) =>
         DurationSetting.TryRead(text, out var time) && time > TimeSpan.Zero
             ? ((long)time.TotalMilliseconds).ToString(CultureInfo.InvariantCulture)
@@ -247,11 +228,11 @@ internal static class RegisterCommand
 
     private static Argument<string> Text(string name, string description) => new(name) { Description = description };
 
-    private static Argument<string?> Prefix() => new("prefix")
+    private static Argument<string?> Prefix() => new Argument<string?>("prefix")
     {
         Description = "Only keys that begin with it.",
         Arity = ArgumentArity.ZeroOrOne,
-    };
+    }.MayBeEmpty();
 
     private static Option<string?> TimeToLive() => new("--ttl")
     {

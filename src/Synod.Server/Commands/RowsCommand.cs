@@ -64,7 +64,8 @@ internal static class RowsCommand
             Description = "PROPERTY=VALUE for the first properties of an index. PROPERTY:=JSON also finds null.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var prefix = new Option<string>("--prefix") { Description = "Only keys that begin with this text." };
+        var prefix = new Option<string>("--prefix") { Description = "Only keys that begin with this text." }
+            .MayBeEmpty();
         var limit = new Option<int>("--limit") { Description = "Print at most this many rows (0: all)." };
         ClientCommands.Bound(limit, static value => value >= 0, "must not be negative");
         return Bind(
@@ -84,10 +85,10 @@ internal static class RowsCommand
         };
         return Bind(
             new Command("put", "Add a row, or with --etag replace the one that you read.") { table, key, value, etag },
-            (parsed, actions) => actions.EditAsync(EditKind.Put, RowOf(parsed, table, key, etag) with
+            async (parsed, actions) => await actions.EditAsync(EditKind.Put, RowOf(parsed, table, key, etag) with
             {
-                Value = RowActions.ParseValue(parsed.GetValue(value) ?? ReadStandardInput()),
-            }));
+                Value = RowActions.ParseValue(parsed.GetValue(value) ?? await ReadValueAsync().ConfigureAwait(false)),
+            }).ConfigureAwait(false));
     }
 
     private static Command Delete()
@@ -169,11 +170,11 @@ internal static class RowsCommand
         return command;
     }
 
-    private static string ReadStandardInput()
+    private static async Task<string> ReadValueAsync()
     {
-        using var input = new StreamReader(
-            Console.OpenStandardInput(), new UTF8Encoding(true, throwOnInvalidBytes: true));
-        return input.ReadToEnd();
+        var bytes = await StandardStreams.ReadValueAsync(CancellationToken.None).ConfigureAwait(false);
+        using var text = new StreamReader(new MemoryStream(bytes), new UTF8Encoding(true, throwOnInvalidBytes: true));
+        return await text.ReadToEndAsync().ConfigureAwait(false);
     }
 
     private static RowLine RowOf(ParseResult parsed, Argument<string> table, Argument<string> key, Option<string> etag)
@@ -184,7 +185,8 @@ internal static class RowsCommand
 
     private static Argument<string> TableArgument() => new("table") { Description = "The table, as STATE/TABLE." };
 
-    private static Argument<string> KeyArgument() => new("key") { Description = "The key of the row." };
+    private static Argument<string> KeyArgument() =>
+        new Argument<string>("key") { Description = "The key of the row." }.MayBeEmpty();
 
     private static Option<string> EtagOption() =>
         new("--etag") { Description = "The etag that get has printed. The edit fails if the row has changed since." };

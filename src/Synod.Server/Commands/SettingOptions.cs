@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Synod.Server.CommandLine;
 using Synod.Server.Serving;
 using Synod.Server.Serving.Apis;
 
@@ -28,7 +29,7 @@ internal sealed class SettingOptions
         }
         foreach (var option in _options.Values)
         {
-            command.Add(option);
+            command.Add(option.MayBeEmpty()); // The reader of each setting decides, because etcd takes empty flags.
         }
     }
 

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using System.Text;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.Locking;
 
@@ -21,13 +21,7 @@ internal static partial class ProcessStart
     /// <summary>SIGPIPE, which the runtime ignores, and the signals 32 and 33, which glibc would ignore.</summary>
     private const ulong RestoredSignals = (1UL << 12) | (1UL << 31) | (1UL << 32);
 
-    public static List<byte[]> OwnVariables => ReadList("/proc/self/environ");
-
-    /// <summary>The bytes of the last arguments of this process.</summary>
-    public static List<byte[]> BytesOf(string[] lastArguments) =>
-        lastArguments.Any(static text => text.Contains('\uFFFD', StringComparison.Ordinal))
-            ? ReadList("/proc/self/cmdline")[^lastArguments.Length..]
-            : [.. lastArguments.Select(Encoding.UTF8.GetBytes)];
+    public static List<byte[]> OwnVariables => OwnArguments.ReadList("/proc/self/environ");
 
     /// <summary>As with cron and flock, the shell runs a script that lacks <c>#!</c>.</summary>
     /// <inheritdoc cref="Run"/>
@@ -63,9 +57,6 @@ internal static partial class ProcessStart
         Require(error);
         return process;
     }
-
-    private static List<byte[]> ReadList(string path) =>
-        [.. Encoding.Latin1.GetString(File.ReadAllBytes(path)).Split('\0')[..^1].Select(Encoding.Latin1.GetBytes)];
 
     private static nint Copy(byte[] text)
     {

@@ -103,10 +103,7 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
         {
             try
             {
-                if (_endpoints.Length > 1)
-                {
-                    _cluster.Require(endpoint, ClusterOf(endpoint));
-                }
+                _cluster.Require(endpoint, ClusterOf(endpoint));
                 return Connect(endpoint);
             }
             catch (TransferInterruptedException e)
@@ -129,7 +126,7 @@ internal sealed class DatabaseCopy(string endpoints, string storage, TextWriter 
     private ClusterMark? ClusterOf(string endpoint)
     {
         using var client = Connect(endpoint);
-        return client.AskForCluster();
+        return client.AskForCluster(endpoint);
     }
 
     /// <summary>Each question blocks a thread of its own.</summary>

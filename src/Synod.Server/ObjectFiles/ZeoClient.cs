@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using MessagePack;
 using Synod.Hosting.Cluster;
 using Synod.Objects.Client.Remote;
+using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;
 
@@ -141,8 +142,9 @@ internal sealed class ZeoClient : IDisposable
         }
     }
 
-    /// <summary>Asks for the cluster of the node. Returns null if the server tells none.</summary>
-    public ClusterMark? AskForCluster()
+    /// <summary>Asks for the cluster of the node. Returns null if it has none yet.</summary>
+    /// <exception cref="UserErrorException">The server is ZEO itself, which has the same default address.</exception>
+    public ClusterMark? AskForCluster(string endpoint)
     {
         var info = new MessagePackReader(Ask("get_info", 0, NoArguments));
         for (var left = info.ReadMapHeader(); left > 0; left--)
@@ -153,7 +155,7 @@ internal sealed class ZeoClient : IDisposable
             }
             info.Skip();
         }
-        return null;
+        throw OneCluster.OtherProgramAt(endpoint);
     }
 
     /// <summary>Shows the server that the client is alive, if nothing was sent for a while.</summary>

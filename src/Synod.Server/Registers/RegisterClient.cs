@@ -36,7 +36,7 @@ internal sealed class RegisterClient : IAsyncDisposable
     /// <param name="endpoints">Addresses as <c>host:port</c> or <c>unix:///path</c>, comma-separated.</param>
     /// <param name="timeout">The time for the connection, and for each answer.</param>
     /// <param name="credentials">The certificates and the login.</param>
-    /// <exception cref="UserErrorException">An address is invalid, or none answers.</exception>
+    /// <exception cref="UserErrorException">An address is invalid or leads elsewhere, or none answers.</exception>
     public static async Task<RegisterClient> ConnectAsync(
         string endpoints, TimeSpan timeout, ClientCredentials credentials)
     {
@@ -46,7 +46,7 @@ internal sealed class RegisterClient : IAsyncDisposable
         await cluster.CompareAsync(tried, static each => each, async each =>
         {
             await using var asked = await TryConnectAsync(each, timeout, timeout, credentials).ConfigureAwait(false);
-            return asked is null ? null : await asked.ClusterAsync().ConfigureAwait(false);
+            return asked is null ? null : await asked.TryIdentifyAsync(each).ConfigureAwait(false);
         }).ConfigureAwait(false);
         foreach (var endpoint in tried)
         {
@@ -56,11 +56,14 @@ internal sealed class RegisterClient : IAsyncDisposable
             {
                 continue;
             }
-            var own = tried.Length > 1 ? await client.ClusterAsync().ConfigureAwait(false) : null;
-            if (cluster.Excludes(own))
+            try
+            {
+                cluster.Require(endpoint, await client.IdentifyAsync(endpoint).ConfigureAwait(false));
+            }
+            catch (UserErrorException)
             {
                 await client.DisposeAsync().ConfigureAwait(false);
-                cluster.Require(endpoint, own);
+                throw;
             }
             return client;
         }
@@ -123,13 +126,21 @@ internal sealed class RegisterClient : IAsyncDisposable
         }
     }
 
-    private async Task<ClusterMark?> ClusterAsync()
+    /// <summary>The default address is that of Redis too, and an import would replace that server's keys.</summary>
+    private async Task<ClusterMark?> IdentifyAsync(string endpoint)
+    {
+        var info = (string)(await SendAsync("INFO", "server").ConfigureAwait(false))!;
+        var fields = info.Split("\r\n").Select(static line => line.Split(':'));
+        var mark = fields.FirstOrDefault(static each => each is [ClusterMark.FieldName, _])
+            ?? throw OneCluster.OtherProgramAt(endpoint);
+        return ClusterMark.Parse(mark[1]);
+    }
+
+    private async Task<ClusterMark?> TryIdentifyAsync(string endpoint)
     {
         try
         {
-            var info = (string)(await SendAsync("INFO", "server").ConfigureAwait(false))!;
-            var fields = info.Split("\r\n").Select(static line => line.Split(':'));
-            return ClusterMark.Parse(fields.FirstOrDefault(static each => each is [ClusterMark.FieldName, _])?[1]);
+            return await IdentifyAsync(endpoint).ConfigureAwait(false);
         }
         catch (UserErrorException)
         {

@@ -1,8 +1,6 @@
 using System.Globalization;
 using System.Text;
 using StackExchange.Redis;
-using Synod.Server.Actions;
-using Synod.Server.CommandLine;
 
 namespace Synod.Server.Registers;
 
@@ -38,7 +36,8 @@ internal static class RegisterFile
     public static async Task<long> ExportAsync(RegisterClient client, string prefix, Stream into, TextWriter progress)
     {
         await WriteAsync(into, "ECHO", Beginning).ConfigureAwait(false);
-        var (isTraced, count) = (await TryBeginAsync(client, into, prefix, progress).ConfigureAwait(false), 0L);
+        await ReplaceAsync(client, "BEGIN", prefix, into).ConfigureAwait(false);
+        var count = 0L;
         var further = prefix == "" ? await client.FindFurtherDatabasesAsync().ConfigureAwait(false) : [];
         foreach (var database in further.Prepend(0))
         {
@@ -54,38 +53,19 @@ internal static class RegisterFile
                     await progress.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{count} keys"))
                         .ConfigureAwait(false);
                 }
-                if (isTraced && count % KeysPerStep == 0)
+                if (count % KeysPerStep == 0)
                 {
                     await ReplaceAsync(client, "CONTINUE", prefix, into).ConfigureAwait(false);
                 }
             }
         }
-        while (isTraced && await ReplaceAsync(client, "FINISH", prefix, into).ConfigureAwait(false))
+        while (await ReplaceAsync(client, "FINISH", prefix, into).ConfigureAwait(false))
         {
             // The condition writes the keys.
         }
         await SelectAsync(client, into, 0).ConfigureAwait(false); // Another export can follow in the file.
         await WriteAsync(into, "ECHO", End).ConfigureAwait(false);
         return count;
-    }
-
-    /// <returns>False for a server without the command. It has no transactions either.</returns>
-    private static async Task<bool> TryBeginAsync(
-        RegisterClient client, Stream into, string prefix, TextWriter progress)
-    {
-        try
-        {
-            await ReplaceAsync(client, "BEGIN", prefix, into).ConfigureAwait(false);
-            return true;
-        }
-        catch (UserErrorException refused)
-            when (refused.Message.StartsWith("ERR unknown command", StringComparison.Ordinal))
-        {
-            await progress.WriteLineAsync(
-                "warning: a change of several keys during this export can be saved in part, because the server is "
-                + "older").ConfigureAwait(false);
-            return false;
-        }
     }
 
     /// <summary>Writes the keys that transactions have used. Returns whether the server has named any.</summary>

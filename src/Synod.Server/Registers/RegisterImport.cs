@@ -13,8 +13,6 @@ internal static class RegisterImport
     /// <returns>The number of commands.</returns>
     public static async Task<long> RunAsync(RegisterClient client, Stream from, TextWriter progress)
     {
-        await using var copy = from.CanSeek ? null : await CopyAsync(from).ConfigureAwait(false);
-        from = copy ?? from;
         var total = Check(from);
         from.Position = 0;
         var count = 0L;
@@ -111,16 +109,6 @@ internal static class RegisterImport
     private static string NameOf(FileCommand command) => Encoding.ASCII.GetString(command.Words[0]).ToUpperInvariant();
 
     private static object[] ArgumentsOf(FileCommand command) => [.. command.Words.Skip(1)];
-
-    /// <summary>A pipe can be read only once.</summary>
-    private static async Task<FileStream> CopyAsync(Stream pipe)
-    {
-        var copy = new FileStream(
-            Path.GetTempFileName(), new FileStreamOptions { Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose });
-        await pipe.CopyToAsync(copy).ConfigureAwait(false);
-        copy.Position = 0;
-        return copy;
-    }
 
     private static string? MarkOf(FileCommand command) =>
         command.Words is [var name, var text] && name.AsSpan().SequenceEqual("ECHO"u8)

@@ -114,12 +114,16 @@ internal sealed class SettingSources
         var text = isPath ? UserPath.Resolve(value.Text) : value.Text.Trim();
         text = _settings.Find(name)?.ValueName is "N" or "MS" or "BYTES" ? NumberSetting.ToDigits(text) : text;
         _values[name] = value with { Text = text };
+        if (text.Contains('\uFFFD', StringComparison.Ordinal))
+        {
+            _errors.Add($"{value.Origin}: the value has bytes that are not UTF-8; save it as UTF-8");
+        }
         if (isPath && (text is ['~' or '"' or '\'', ..]
-            || text != text.Trim() || text.AsSpan().ContainsAny('$', '\uFFFD')))
+            || text != text.Trim() || text.Contains('$', StringComparison.Ordinal)))
         {
             _warnings.Add(
                 $"{value.Origin}: the path [{text.ReplaceLineEndings(" ")}] is used as written, with any ~, $, "
-                + "quotes, white space and bytes that are not UTF-8; to change it, stop the node and move its files");
+                + "quotes and white space; to change it, stop the node and move its files");
         }
     }
 

@@ -116,14 +116,9 @@ internal sealed class GrantOptions
         ? key.ToStringUtf8()
         : "0x" + Convert.ToHexStringLower(key.Span);
 
-    /// <summary>An empty prefix would open all data, for example after a script has left a variable unset.</summary>
     private string[] ValuesOf(ParseResult parsed, Option<string[]> option)
     {
         var values = parsed.GetValue(option) ?? [];
-        if (values.Contains(""))
-        {
-            throw new UserErrorException([$"{option.Name} is empty; for the data of all stores, write --all-data"]);
-        }
         if (!_isRevocation && values.Any(static value => value.Contains('*', StringComparison.Ordinal)))
         {
             throw new UserErrorException(

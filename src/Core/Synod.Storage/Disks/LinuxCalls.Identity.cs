@@ -10,6 +10,7 @@ internal static partial class LinuxCalls
     private const int StatusFields = 32;
     private const int WorkingDirectory = -100; // AT_FDCWD
     private const int EmptyPath = 0x1000;
+    private const uint TypeField = 0x1;
     private const uint InodeField = 0x100;
     private const uint BirthField = 0x800; // STATX_BTIME
 
@@ -35,6 +36,17 @@ internal static partial class LinuxCalls
             && (fields[0] & BirthField) != 0
                 ? unchecked(((long)fields[Seconds] * 1_000_000_000) + (uint)fields[Nanoseconds])
                 : null;
+    }
+
+    /// <summary>Whether a path is known to lead to something else than a regular file.</summary>
+    internal static bool IsSpecialFile(string path)
+    {
+        // These are the place of stx_mode among numbers of two bytes, S_IFMT and S_IFREG.
+        const int Mode = 14, TypeBits = 0xF000, Regular = 0x8000;
+        Span<ulong> fields = stackalloc ulong[StatusFields];
+        return s_statx is { } statx
+            && syscall(statx, WorkingDirectory, path, 0, TypeField, fields) == 0
+            && (MemoryMarshal.Cast<ulong, ushort>(fields)[Mode] & TypeBits) != Regular;
     }
 
     /// <summary>Whether a path leads to the file of a handle. Null if one of them cannot be examined.</summary>

@@ -1,6 +1,6 @@
 using Synod.Hosting;
 
-namespace Synod.Server.RowTools;
+namespace Synod.Server.CommandLine;
 
 /// <summary>An import reads its input twice, so a pipe is first copied into a temporary file.</summary>
 internal static class ImportInput
@@ -25,6 +25,7 @@ internal static class ImportInput
             try
             {
                 await CopyAsync(input, copy, cancellation).ConfigureAwait(false);
+                copy.Position = 0;
                 return copy;
             }
             catch
@@ -41,13 +42,13 @@ internal static class ImportInput
         {
             return Console.IsInputRedirected
                 ? Console.OpenStandardInput()
-                : throw new IOException("standard input is a terminal; pipe the rows into this command");
+                : throw new IOException("standard input is a terminal; pipe the data into this command");
         }
         var path = UserPath.Resolve(name);
         return Directory.Exists(path) ? throw new IOException($"{path} is a directory") : File.OpenRead(path);
     }
 
-    /// <summary>Only this user can open it. It loses its name at once, so a killed command leaves no rows.</summary>
+    /// <summary>Only this user can open it. It loses its name at once, so a killed command leaves no data.</summary>
     private static FileStream CreateTemporaryFile()
     {
         var path = Path.GetTempFileName();
