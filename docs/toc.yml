@@ -179,6 +179,7 @@
     - href: decisions/0127-a-permission-names-its-store.md
     - href: decisions/0128-a-link-uses-tls-whatever-its-url-says.md
     - href: decisions/0132-a-call-that-fails-throws.md
+    - href: decisions/0133-transactions-on-csharp-objects-check-all-that-they-read.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

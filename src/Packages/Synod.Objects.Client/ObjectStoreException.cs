@@ -6,7 +6,7 @@ namespace Synod.Objects.Client;
 public class ObjectStoreException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>
-/// Other transactions have changed the same objects, again and again. Nothing of this transaction was committed.
+/// Other transactions have changed what this one has read, again and again. Nothing of it was committed.
 /// </summary>
 /// <param name="message">What was changed.</param>
 public sealed class ConflictException(string message) : ObjectStoreException(message)

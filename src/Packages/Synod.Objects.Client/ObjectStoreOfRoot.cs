@@ -20,35 +20,42 @@ public sealed class ObjectStore<TRoot> : IAsyncDisposable
     internal ObjectStore(IObjectChannel channel, ObjectStoreOptions options) =>
         (_channel, _options) = (channel, options);
 
-    /// <summary>Reads objects. All of them are from the same moment. Changes are not stored.</summary>
+    /// <summary>
+    /// Reads objects, with every transaction that was committed anywhere before this call. All of them are from the
+    /// same moment. Changes are not stored.
+    /// </summary>
     /// <typeparam name="TResult">What is returned.</typeparam>
     /// <param name="read">Gets the root. It must load everything that it returns.</param>
     /// <param name="cancellationToken">Ends the wait for servers.</param>
     /// <exception cref="ObjectStoreException">No server has answered in time.</exception>
-    public async Task<TResult> ReadAsync<TResult>(
-        Func<TRoot, Task<TResult>> read, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(read);
-        using var session = await BeginAsync(_options.ReadsNewest, cancellationToken).ConfigureAwait(false);
-        var root = await session.LoadRootAsync<TRoot>(cancellationToken).ConfigureAwait(false);
-        return await read(root).ConfigureAwait(false);
-    }
+    public Task<TResult> ReadAsync<TResult>(
+        Func<TRoot, Task<TResult>> read, CancellationToken cancellationToken = default) =>
+        ReadAsync(read, isNewest: true, cancellationToken);
 
-    /// <summary>Reads objects. All of them are from the same moment. Changes are not stored.</summary>
-    /// <param name="read">Gets the root.</param>
-    /// <param name="cancellationToken">Ends the wait for servers.</param>
-    /// <exception cref="ObjectStoreException">No server has answered in time.</exception>
+    /// <inheritdoc cref="ReadAsync{TResult}(Func{TRoot, Task{TResult}}, CancellationToken)"/>
     public Task ReadAsync(Func<TRoot, Task> read, CancellationToken cancellationToken = default) =>
         ReadAsync(WithResult(read), cancellationToken);
 
     /// <summary>
-    /// Runs a transaction: stores everything that the function changes, or nothing. If another transaction has changed
-    /// the same objects meanwhile, the function runs again with the new state. So it should do nothing else that
-    /// matters.
+    /// Reads objects of one moment, without first asking the cluster for the newest one. It has the transactions of
+    /// this store, but can lack the latest ones of others. Changes are not stored.
+    /// </summary>
+    /// <inheritdoc cref="ReadAsync{TResult}(Func{TRoot, Task{TResult}}, CancellationToken)"/>
+    public Task<TResult> ReadLocalAsync<TResult>(
+        Func<TRoot, Task<TResult>> read, CancellationToken cancellationToken = default) =>
+        ReadAsync(read, isNewest: false, cancellationToken);
+
+    /// <inheritdoc cref="ReadLocalAsync{TResult}"/>
+    public Task ReadLocalAsync(Func<TRoot, Task> read, CancellationToken cancellationToken = default) =>
+        ReadLocalAsync(WithResult(read), cancellationToken);
+
+    /// <summary>
+    /// Runs a transaction on the newest state: stores everything that the function changes, or nothing. If another
+    /// transaction has meanwhile changed what it has read, the function runs again. So it should do nothing else that
+    /// matters. The result is as if all transactions had run one after the other.
     /// </summary>
     /// <typeparam name="TResult">What is returned.</typeparam>
     /// <param name="write">Gets the root. An exception ends the transaction, and nothing is stored.</param>
-    /// <param name="isolation">What the transaction is protected against.</param>
     /// <param name="cancellationToken">Ends the transaction, unless it is about to be committed.</param>
     /// <exception cref="ConflictException">
     /// The function ran <see cref="ObjectStoreOptions.AttemptsMax"/> times, always with conflicts.
@@ -59,21 +66,19 @@ public sealed class ObjectStore<TRoot> : IAsyncDisposable
     /// <exception cref="OutcomeUnknownException">It is not known whether the transaction was committed.</exception>
     /// <exception cref="ObjectStoreException">No server has answered in time. Nothing was stored.</exception>
     public async Task<TResult> WriteAsync<TResult>(
-        Func<TRoot, Task<TResult>> write, Isolation isolation = Isolation.Snapshot,
-        CancellationToken cancellationToken = default)
+        Func<TRoot, Task<TResult>> write, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(write);
         for (var attempt = 1; ; attempt++)
         {
-            // After a conflict, only a newer state can lead to another result.
-            using var session = await BeginAsync(_options.ReadsNewest || attempt > 1, cancellationToken)
-                .ConfigureAwait(false);
+            var snapshot = await _channel.GetSnapshotAsync(isNewest: true, cancellationToken).ConfigureAwait(false);
+            using var session = new Session(_channel, snapshot, mayCommit: true);
             var root = await session.LoadRootAsync<TRoot>(cancellationToken).ConfigureAwait(false);
             var copies = new OldCopies(write);
             var result = await write(root).ConfigureAwait(false);
             try
             {
-                await session.CommitAsync(isolation, copies, cancellationToken).ConfigureAwait(false);
+                await session.CommitAsync(copies, cancellationToken).ConfigureAwait(false);
                 return result;
             }
             catch (ConflictException) when (attempt < _options.AttemptsMax)
@@ -84,10 +89,8 @@ public sealed class ObjectStore<TRoot> : IAsyncDisposable
     }
 
     /// <inheritdoc cref="WriteAsync{TResult}"/>
-    public Task WriteAsync(
-        Func<TRoot, Task> write, Isolation isolation = Isolation.Snapshot,
-        CancellationToken cancellationToken = default) =>
-        WriteAsync(WithResult(write), isolation, cancellationToken);
+    public Task WriteAsync(Func<TRoot, Task> write, CancellationToken cancellationToken = default) =>
+        WriteAsync(WithResult(write), cancellationToken);
 
     /// <summary>
     /// Frees the space of old states, and of objects that the root no longer reaches. Call it regularly, for example
@@ -102,8 +105,15 @@ public sealed class ObjectStore<TRoot> : IAsyncDisposable
     /// <summary>Closes the connections.</summary>
     public ValueTask DisposeAsync() => _channel.DisposeAsync();
 
-    private async Task<Session> BeginAsync(bool readsNewest, CancellationToken cancellationToken) =>
-        new(_channel, await _channel.GetSnapshotAsync(readsNewest, cancellationToken).ConfigureAwait(false));
+    private async Task<TResult> ReadAsync<TResult>(
+        Func<TRoot, Task<TResult>> read, bool isNewest, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        var snapshot = await _channel.GetSnapshotAsync(isNewest, cancellationToken).ConfigureAwait(false);
+        using var session = new Session(_channel, snapshot, mayCommit: false);
+        var root = await session.LoadRootAsync<TRoot>(cancellationToken).ConfigureAwait(false);
+        return await read(root).ConfigureAwait(false);
+    }
 
     /// <summary>The pauses get longer and are random, so that the same transactions do not meet again.</summary>
     private static TimeSpan PauseAfter(int attempt) =>

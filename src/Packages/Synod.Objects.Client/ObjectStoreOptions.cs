@@ -15,13 +15,6 @@ public sealed record ObjectStoreOptions
     /// <summary>How often a transaction runs before a <see cref="ConflictException"/> is thrown.</summary>
     public int AttemptsMax { get; init; } = 20;
 
-    /// <summary>
-    /// Whether a transaction sees everything that was committed through other servers before it. This costs a message
-    /// between the servers. Otherwise a transaction can miss the last milliseconds, but never what this store has
-    /// committed.
-    /// </summary>
-    public bool ReadsNewest { get; init; }
-
     /// <summary>The memory for objects that were read before, in bytes.</summary>
     public long CacheBytesMax { get; init; } = 64L << 20;
 
@@ -55,19 +48,4 @@ public sealed record ObjectStoreOptions
             ? () => files.OptionsFor(host: null)
             : throw new ArgumentException("Set either Tls, or AuthorityFile, CertificateFile and KeyFile.");
     }
-}
-
-/// <summary>What a transaction is protected against.</summary>
-public enum Isolation
-{
-    /// <summary>
-    /// All reads see one state. The transaction fails if another one has changed an object that it changes.
-    /// </summary>
-    Snapshot,
-
-    /// <summary>
-    /// The transaction also fails if another one has changed an object that it has read. The result is as if all such
-    /// transactions had run one after the other.
-    /// </summary>
-    Serializable,
 }

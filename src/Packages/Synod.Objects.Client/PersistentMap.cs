@@ -5,7 +5,7 @@ using Synod.Objects.Client.Sessions;
 namespace Synod.Objects.Client;
 
 /// <summary>
-/// A sorted dictionary of any size. Only the parts that are used are loaded. Transactions that change different keys
+/// A sorted dictionary of any size. Only the parts that are used are loaded. Transactions that use different keys
 /// can run at the same time. Values that are objects of classes are stored by themselves; other values are stored in
 /// the map.
 /// </summary>

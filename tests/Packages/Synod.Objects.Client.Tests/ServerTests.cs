@@ -28,7 +28,7 @@ public sealed class ServerTests(ServerUnderTest server) : IClassFixture<ServerUn
     {
         var storage = server.NewDatabase();
         await using var first = ObjectStore.Connect<Counter>($"zeo://127.0.0.1:1,{server.Address}", storage);
-        await using var second = ObjectStore.Connect<Counter>(server.Address, storage, new() { ReadsNewest = true });
+        await using var second = ObjectStore.Connect<Counter>(server.Address, storage);
         Assert.Equal(1, await CountAsync(first));
         Assert.Equal(1, await ReadAsync(first));
         Assert.Equal(2, await CountAsync(second));

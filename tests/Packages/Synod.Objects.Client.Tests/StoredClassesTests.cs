@@ -9,7 +9,7 @@ public sealed class StoredClassesTests
 {
     private readonly TestDatabase _database = new();
 
-    private sealed class Zoo
+    private class Zoo
     {
         public int OpenSince;
 
@@ -31,10 +31,8 @@ public sealed class StoredClassesTests
     }
 
     /// <summary>The class of the same root in a later version of the program.</summary>
-    private sealed class LaterZoo
+    private sealed class LaterZoo : Zoo
     {
-        public string? Director { get; set; }
-
         public string Motto { get; set; } = "be kind";
     }
 

@@ -126,10 +126,8 @@ public sealed class TransactionTests
     /// <summary>
     /// Each of two transactions takes money if the sum is high enough. Only one may, if they run one after the other.
     /// </summary>
-    [Theory]
-    [InlineData(Isolation.Snapshot, -100)]
-    [InlineData(Isolation.Serializable, 50)]
-    public async Task Only_serializable_transactions_protect_what_they_have_read(Isolation isolation, int sum)
+    [Fact]
+    public async Task A_transaction_runs_again_if_an_object_that_it_has_only_read_changes()
     {
         var store = await OpenAsync();
         var isFirst = true;
@@ -140,7 +138,7 @@ public sealed class TransactionTests
             if (isFirst)
             {
                 isFirst = false;
-                await store.WriteAsync(other => TakeAsync(other, "ben"), isolation);
+                await store.WriteAsync(other => TakeAsync(other, "ben"));
             }
             if (ada.Balance + ben.Balance >= 150)
             {
@@ -148,10 +146,10 @@ public sealed class TransactionTests
             }
         }
 
-        await store.WriteAsync(bank => TakeAsync(bank, "ada"), isolation);
+        await store.WriteAsync(bank => TakeAsync(bank, "ada"));
         var left = await store.ReadAsync(async bank =>
             (await bank.Accounts.GetAsync("ada"))!.Balance + (await bank.Accounts.GetAsync("ben"))!.Balance);
-        Assert.Equal(sum, left);
+        Assert.Equal(50, left);
     }
 
     [Fact]

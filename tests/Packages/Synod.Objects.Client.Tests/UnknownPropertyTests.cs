@@ -153,6 +153,8 @@ public sealed class UnknownPropertyTests
 
     private sealed class Newer : Order<NewLine>
     {
+        public Ref<Newer>? Copy { get; set; }
+
         public string? Note { get; set; }
 
         public Ref<Person>? Seller { get; set; }

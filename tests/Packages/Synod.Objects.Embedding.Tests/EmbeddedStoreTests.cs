@@ -95,7 +95,7 @@ public sealed class EmbeddedStoreTests
     public async Task Transfers_on_all_nodes_keep_the_sum()
     {
         await using var cluster = await SynodTestCluster.StartAsync(3, options => options.AddObjectStore(Name));
-        var options = new ObjectStoreOptions { ReadsNewest = true, AttemptsMax = AttemptsMax };
+        var options = new ObjectStoreOptions { AttemptsMax = AttemptsMax };
         var stores = cluster.Nodes.Select(node => node.OpenObjectStore<Bank>(Name, options)).ToList();
         await CreateAccountsAsync(stores[0]);
         await Task.WhenAll(Enumerable.Range(0, 6).Select(async worker =>
@@ -111,6 +111,38 @@ public sealed class EmbeddedStoreTests
             await CheckAsync(store, 120);
             await store.DisposeAsync();
         }
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Withdrawals_on_two_nodes_respect_a_sum_and_a_third_node_reads_each_one_at_once()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(3, options => options.AddObjectStore(Name));
+        await using var first = cluster.OpenObjectStore<Bank>(Name);
+        await using var second = cluster.Nodes[1].OpenObjectStore<Bank>(Name);
+        await using var third = cluster.Nodes[2].OpenObjectStore<Bank>(Name);
+        for (var round = 0; round < 30; round++)
+        {
+            await first.WriteAsync(static async bank =>
+            {
+                await bank.Accounts.SetAsync(0, new Account { Balance = 50 });
+                await bank.Accounts.SetAsync(1, new Account { Balance = 50 });
+            });
+            Assert.Equal(100, await third.ReadAsync(SumAsync));
+            await Task.WhenAll(WithdrawAsync(first, 0), WithdrawAsync(second, 1));
+            Assert.Equal(0, await third.ReadAsync(SumAsync));
+        }
+
+        static async Task<long> SumAsync(Bank bank) =>
+            await bank.Accounts.Select(static entry => entry.Value.Balance).SumAsync();
+
+        static Task WithdrawAsync(ObjectStore<Bank> store, int account) => store.WriteAsync(async bank =>
+        {
+            if (await SumAsync(bank) >= 100)
+            {
+                (await bank.Accounts.GetAsync(account))!.Balance -= 100;
+            }
+        });
     }
 
     [Fact]

@@ -1,11 +1,17 @@
 namespace Synod.Objects.Client.Collections;
 
-/// <summary>An object whose changes can be merged with those of another transaction.</summary>
+/// <summary>A part of a collection. Another transaction may change the keys that this one has not used.</summary>
 internal interface IMergeable
 {
-    /// <summary>Merges the changes of this object with others.</summary>
-    /// <param name="before">The object without any of the changes.</param>
-    /// <param name="theirs">The object with the changes of the other transaction.</param>
-    /// <returns>The object with all changes; null if they contradict each other.</returns>
-    object? Merge(object before, object theirs);
+    /// <summary>Whether a transaction that has only read this part depends on other parts instead.</summary>
+    bool OnlyLeadsToOthers { get; }
+
+    /// <summary>Whether the transaction might have done something else after the changes of another one.</summary>
+    /// <param name="before">The part without any of the changes.</param>
+    /// <param name="theirs">The part with the changes of the other transaction.</param>
+    bool IsAffected(object before, object theirs);
+
+    /// <summary>Returns the part with the changes of both. This transaction must not be affected.</summary>
+    /// <param name="theirs">The part with the changes of the other transaction.</param>
+    object Merge(object theirs);
 }

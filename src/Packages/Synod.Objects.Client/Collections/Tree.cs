@@ -5,7 +5,7 @@ namespace Synod.Objects.Client.Collections;
 
 /// <summary>
 /// A B+ tree whose nodes are objects of the database. An operation loads the nodes on one path. Transactions that
-/// change different keys rarely conflict.
+/// use different keys rarely conflict.
 /// </summary>
 /// <param name="root">The root, which stays the same object.</param>
 internal sealed class Tree<TKey, TValue>(Tracked root)
@@ -20,7 +20,7 @@ internal sealed class Tree<TKey, TValue>(Tracked root)
     /// <summary>Finds a value.</summary>
     public async Task<(bool IsFound, TValue? Value)> FindAsync(TKey key, CancellationToken cancellationToken)
     {
-        var (_, leaf) = await DescendAsync((true, key), cancellationToken).ConfigureAwait(false);
+        var (_, leaf) = await UseAsync(key, cancellationToken).ConfigureAwait(false);
         var place = PlaceOf(leaf, key);
         return place >= 0 ? (true, leaf.Values[place]) : default;
     }
@@ -28,7 +28,7 @@ internal sealed class Tree<TKey, TValue>(Tracked root)
     /// <summary>Adds or replaces a value.</summary>
     public async Task SetAsync(TKey key, TValue value, CancellationToken cancellationToken)
     {
-        var (path, leaf) = await DescendAsync((true, key), cancellationToken).ConfigureAwait(false);
+        var (path, leaf) = await UseAsync(key, cancellationToken).ConfigureAwait(false);
         var place = PlaceOf(leaf, key);
         if (place >= 0)
         {
@@ -65,7 +65,7 @@ internal sealed class Tree<TKey, TValue>(Tracked root)
     /// <returns>Whether the key was there.</returns>
     public async Task<bool> RemoveAsync(TKey key, CancellationToken cancellationToken)
     {
-        var (path, leaf) = await DescendAsync((true, key), cancellationToken).ConfigureAwait(false);
+        var (path, leaf) = await UseAsync(key, cancellationToken).ConfigureAwait(false);
         var place = PlaceOf(leaf, key);
         if (place < 0)
         {
@@ -100,6 +100,7 @@ internal sealed class Tree<TKey, TValue>(Tracked root)
         for (var next = from; ;)
         {
             var (path, leaf) = await DescendAsync(next, cancellationToken).ConfigureAwait(false);
+            UsedIn(leaf)?.Add(next, to);
             var first = next.IsSet ? PlaceOf(leaf, next.Key!) : 0;
             var entries = new List<KeyValuePair<TKey, TValue>>();
             for (var i = first < 0 ? ~first : first; i < leaf.Keys.Count && IsWithin(leaf.Keys[i]); i++)
@@ -120,6 +121,18 @@ internal sealed class Tree<TKey, TValue>(Tracked root)
                 yield break;
             }
         }
+    }
+
+    private UsedKeys<TKey>? UsedIn(TreeNode<TKey, TValue> leaf) =>
+        root.Session is { NotesReads: true } ? leaf.Used : null;
+
+    /// <summary>Finds the leaf for a key, and notes that the transaction depends on that key.</summary>
+    private async ValueTask<(Stack<(TreeNode<TKey, TValue> Node, int Child)> Path, TreeNode<TKey, TValue> Leaf)>
+        UseAsync(TKey key, CancellationToken cancellationToken)
+    {
+        var found = await DescendAsync((true, key), cancellationToken).ConfigureAwait(false);
+        UsedIn(found.Leaf)?.Add(key);
+        return found;
     }
 
     /// <summary>Finds the leaf for a key, or the first one.</summary>

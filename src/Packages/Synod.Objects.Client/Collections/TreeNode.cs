@@ -8,6 +8,8 @@ namespace Synod.Objects.Client.Collections;
 internal sealed class TreeNode<TKey, TValue> : IMergeable
     where TKey : notnull
 {
+    private UsedKeys<TKey>? _used;
+
     /// <summary>
     /// The keys of the values. In an inner node, the lowest key of each child; the first child also has all lower keys.
     /// </summary>
@@ -30,6 +32,15 @@ internal sealed class TreeNode<TKey, TValue> : IMergeable
     [JsonPropertyName("r")]
     public int RangeChanges { get; set; }
 
+    /// <summary>
+    /// A key belongs into the same leaf until that leaf has other <see cref="RangeChanges"/>, whatever happens above
+    /// it. So the leaves alone show whether a read is still right.
+    /// </summary>
+    bool IMergeable.OnlyLeadsToOthers => Children is not null;
+
+    /// <summary>What the transaction has read or changed in this leaf. It is not stored.</summary>
+    internal UsedKeys<TKey> Used => LazyInitializer.EnsureInitialized(ref _used, static () => new());
+
     /// <summary>Moves the entries from a place on into a new node.</summary>
     public TreeNode<TKey, TValue> SplitOff(int from)
     {
@@ -46,32 +57,34 @@ internal sealed class TreeNode<TKey, TValue> : IMergeable
         return rest;
     }
 
-    /// <summary>Merges changes of different keys.</summary>
-    public object? Merge(object before, object theirs)
+    /// <inheritdoc/>
+    public bool IsAffected(object before, object theirs)
     {
-        var (old, other) = ((TreeNode<TKey, TValue>)before, (TreeNode<TKey, TValue>)theirs);
+        var old = (TreeNode<TKey, TValue>)before;
+        var other = (TreeNode<TKey, TValue>)theirs;
         // A root that had children is a leaf again after the last key was removed.
         if (Children is not null || old.Children is not null
             || RangeChanges != old.RangeChanges || other.RangeChanges != old.RangeChanges)
         {
-            return null;
+            return true;
         }
-        var (known, mine, merged) = (old.ToDictionary(), ToDictionary(), other.ToDictionary());
-        foreach (var key in known.Keys.Union(mine.Keys))
+        var known = old.ToDictionary();
+        var present = other.ToDictionary();
+        return old.Keys.Concat(other.Keys).Any(key => Used.Contains(key) && !HaveSame(key, known, present));
+    }
+
+    /// <summary>The used keys come from this leaf, and all others from theirs.</summary>
+    public object Merge(object theirs)
+    {
+        var other = (TreeNode<TKey, TValue>)theirs;
+        var merged = other.ToDictionary();
+        foreach (var key in other.Keys.Where(Used.Contains))
         {
-            if (HaveSame(key, known, mine))
-            {
-                continue;
-            }
-            if (!HaveSame(key, known, merged))
-            {
-                return null;
-            }
             merged.Remove(key);
-            if (mine.TryGetValue(key, out var value))
-            {
-                merged.Add(key, value);
-            }
+        }
+        foreach (var (key, value) in Keys.Zip(Values).Where(entry => Used.Contains(entry.First)))
+        {
+            merged.Add(key, value);
         }
         return new TreeNode<TKey, TValue>
         {

@@ -21,7 +21,10 @@ internal static class ObjectJson
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         Converters = { new EnumNames.Converters() },
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { IncludeState, UnknownProperties.Include } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver
+        {
+            Modifiers = { RenamedProperties.StoreAll, IncludeState, UnknownProperties.Include },
+        },
     };
 
     /// <summary>Returns the properties of an object.</summary>
@@ -72,13 +75,23 @@ internal static class ObjectJson
         }
         catch (JsonException e)
         {
-            throw new ObjectStoreException($"A stored object does not fit the class {type}: {e.Message}", e);
+            // The error for a missing required property lacks the remedy for a rename.
+            var problem = RenamedProperties.ProblemIn(PartsOf(ContractOf(type), JsonNode.Parse(json.Span)));
+            throw new ObjectStoreException($"A stored object does not fit the class {type}: {problem ?? e.Message}", e);
         }
     }
 
     /// <summary>Makes sure that a type holds all of a stored value.</summary>
-    /// <exception cref="JsonException">It would round a number, or drop an item.</exception>
-    public static void CheckHolds(Type type, JsonNode? stored) => PartsOf(type, stored).ForEach(NarrowedTypes.Check);
+    /// <exception cref="JsonException">It would round a number, drop an item, or miss a property.</exception>
+    public static void CheckHolds(Type type, JsonNode? stored)
+    {
+        var parts = PartsOf(type, stored);
+        if (RenamedProperties.ProblemIn(parts) is { } problem)
+        {
+            throw new JsonException(problem);
+        }
+        parts.ForEach(NarrowedTypes.Check);
+    }
 
     public static List<JsonPlace> PartsOf(Type type, JsonNode? stored) =>
         JsonPlace.AllOf(stored, Options.GetTypeInfo(type));

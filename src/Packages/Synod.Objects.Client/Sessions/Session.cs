@@ -1,5 +1,4 @@
 using Synod.Objects.Client.Channels;
-using Synod.Objects.Client.Collections;
 using Synod.Objects.Client.Indexes;
 using Synod.Objects.Client.Records;
 
@@ -11,12 +10,10 @@ namespace Synod.Objects.Client.Sessions;
 /// </summary>
 /// <param name="channel">The database.</param>
 /// <param name="before">The session sees the transactions before this one.</param>
-internal sealed class Session(IObjectChannel channel, ulong before) : IDisposable
+/// <param name="mayCommit">False for a transaction that only reads.</param>
+internal sealed class Session(IObjectChannel channel, ulong before, bool mayCommit) : IDisposable
 {
     private const ulong RootOid = 0;
-
-    /// <summary>If others are faster so often, the transaction runs again.</summary>
-    private const int MergesMax = 10;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, Tracked> _numbered = [];
@@ -26,6 +23,9 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
 
     /// <summary>Whether nothing can be loaded any more.</summary>
     public bool IsEnded { get; private set; }
+
+    /// <summary>Whether a commit can follow, which must know the keys that were read.</summary>
+    public bool NotesReads => mayCommit && !IsEnded;
 
     /// <summary>Whether the changes were stored.</summary>
     public bool IsCommitted { get; private set; }
@@ -114,8 +114,8 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
     }
 
     /// <summary>Stores all changes.</summary>
-    /// <exception cref="ConflictException">Another transaction has changed the same objects.</exception>
-    public async Task CommitAsync(Isolation isolation, OldCopies copies, CancellationToken cancellationToken)
+    /// <exception cref="ConflictException">Another transaction has changed what this one has read.</exception>
+    public async Task CommitAsync(OldCopies copies, CancellationToken cancellationToken)
     {
         // New objects are found while the changes are collected, and can have changed after they were put into a set.
         List<(Tracked Object, byte[] Json, IReadOnlyList<Tracked> References)> changes;
@@ -140,24 +140,11 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             {
                 added[i].Oid = oids[i];
             }
-            var written = changes.Select(static change => change.Object).ToHashSet();
-            var writes = changes.Select(static change => new ObjectWrite(
-                change.Object.Oid!.Value, change.Object.Tid,
-                RecordOf(change.Object, change.Json, change.References).ToBytes())).ToList();
-            // New indexes of a set must not miss a change of its members. So their transaction checks all that it has
-            // read, and every other one checks that it has used the present indexes.
-            var checksAll = isolation == Isolation.Serializable
-                || written.Any(static each => each is { Value: SetContent, Stored: not null });
-            var reads = _loaded.Where(each => !written.Contains(each) && (checksAll || each.Value is SetContent))
-                .Select(static each => new ObjectRead(each.Oid!.Value, each.Tid)).ToList();
-            if (checksAll)
-            {
-                await channel.CommitAsync(new Changes(writes, reads), cancellationToken).ConfigureAwait(false);
-            }
-            else
-            {
-                await CommitAsync(writes, reads, cancellationToken).ConfigureAwait(false);
-            }
+            var records = changes.ToDictionary(
+                static change => change.Object,
+                static change => RecordOf(change.Object, change.Json, change.References).ToBytes());
+            await new SerializableCommit(channel, this, _loaded, records).RunAsync(cancellationToken)
+                .ConfigureAwait(false);
         }
         IsCommitted = true;
     }
@@ -179,52 +166,20 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
         return hasChanged;
     }
 
-    /// <summary>Stores records. If others have changed the same parts of collections, the changes are merged.</summary>
-    private async Task CommitAsync(
-        List<ObjectWrite> writes, List<ObjectRead> reads, CancellationToken cancellationToken)
+    /// <summary>Reads another record of a loaded object.</summary>
+    public (object Value, ReferenceList References) ReadLike(Tracked loaded, ObjectRecord record)
     {
-        for (var merges = 0; ; merges++)
-        {
-            try
-            {
-                await channel.CommitAsync(new Changes(writes, reads), cancellationToken).ConfigureAwait(false);
-                return;
-            }
-            catch (ConflictException conflict) when (merges < MergesMax && conflict.Oids.Count > 0
-                && conflict.Oids.All(oid => Find(oid) is { Value: IMergeable, Stored: not null }))
-            {
-                var newest = await channel.GetSnapshotAsync(isNewest: true, cancellationToken).ConfigureAwait(false);
-                foreach (var oid in conflict.Oids)
-                {
-                    var theirs = await channel.LoadAsync(oid, newest, cancellationToken).ConfigureAwait(false);
-                    var at = writes.FindIndex(write => write.Oid == oid);
-                    writes[at] = Merge(Find(oid), writes[at], theirs) ?? throw new ConflictException(conflict.Message);
-                }
-            }
-        }
+        var references = ReferencesOf(record);
+        return (ObjectJson.Read(record.Json, loaded.Value!.GetType(), references), references);
     }
 
-    private ObjectWrite? Merge(Tracked mine, ObjectWrite write, StoredObject? theirs)
-    {
-        if (theirs is null)
-        {
-            return null;
-        }
-        var (old, _) = ReadLike(mine, mine.Stored!);
-        var theirRecord = ObjectRecord.Read(theirs.Data);
-        var ownRecord = ObjectRecord.Read(write.Data);
-        var (other, read) = ReadLike(mine, theirRecord);
-        // With unknown or shadowed values the transaction runs again, so that it keeps them or is refused.
-        if (read.Unknown.Any() || CalculatedStructs.AreShadowedIn(mine, theirRecord, read)
-            || CalculatedStructs.AreShadowedIn(mine, ownRecord, ReadLike(mine, ownRecord).References)
-            || ((IMergeable)mine.Value!).Merge(old, other) is not { } merged)
-        {
-            return null;
-        }
-        var references = new ReferenceList([], Adopt);
-        var json = ObjectJson.Write(merged, references);
-        return new ObjectWrite(mine.Oid!.Value, theirs.Tid, RecordOf(mine, json, references.All).ToBytes());
-    }
+    public static ObjectRecord RecordOf(Tracked tracked, byte[] json, IReadOnlyList<Tracked> references) => new(
+        json,
+        [.. references.Select(static reference => reference.Oid!.Value)],
+        [.. from membership in tracked.Memberships
+            let set = membership.Set.Current.Oid
+            where set is not null
+            select (set.Value, membership.Id)]);
 
     /// <summary>Ends the session. Its objects stay as they are.</summary>
     public void Dispose() => IsEnded = true;
@@ -247,12 +202,6 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             }
             return tracked;
         }
-    }
-
-    private (object Value, ReferenceList References) ReadLike(Tracked loaded, ObjectRecord record)
-    {
-        var references = ReferencesOf(record);
-        return (ObjectJson.Read(record.Json, loaded.Value!.GetType(), references), references);
     }
 
     private ReferenceList ReferencesOf(ObjectRecord record) => new(record.References.Select(Find), Adopt);
@@ -297,12 +246,4 @@ internal sealed class Session(IObjectChannel channel, ulong before) : IDisposabl
             References = [.. rewritten.All.Select(static reference => reference.Oid ?? ulong.MaxValue)],
         });
     }
-
-    private static ObjectRecord RecordOf(Tracked tracked, byte[] json, IReadOnlyList<Tracked> references) => new(
-        json,
-        [.. references.Select(static reference => reference.Oid!.Value)],
-        [.. from membership in tracked.Memberships
-            let set = membership.Set.Current.Oid
-            where set is not null
-            select (set.Value, membership.Id)]);
 }
