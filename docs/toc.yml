@@ -178,6 +178,7 @@
     - href: decisions/0126-one-gate-opens-a-new-format.md
     - href: decisions/0127-a-permission-names-its-store.md
     - href: decisions/0128-a-link-uses-tls-whatever-its-url-says.md
+    - href: decisions/0129-request-ids-last-for-a-stated-time.md
     - href: decisions/0132-a-call-that-fails-throws.md
     - href: decisions/0133-transactions-on-csharp-objects-check-all-that-they-read.md
     - name: Template for a decision

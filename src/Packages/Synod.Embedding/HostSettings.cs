@@ -1,4 +1,5 @@
 using Synod.Api.Etcd.Hosting;
+using Synod.Contracts.Typed;
 using Synod.Hosting;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Security;
@@ -26,6 +27,15 @@ internal static class HostSettings
         {
             var setting = options.StoreBytesMax < 0 ? nameof(options.StoreBytesMax) : nameof(options.StateBytesMax);
             throw new NodeStartException($"{setting} is negative: set a number of bytes, or 0 for the default");
+        }
+        if (options.RequestIdBytesMax is < 0 or > IdRules.BytesMax)
+        {
+            throw new NodeStartException("RequestIdBytesMax is out of range: set up to 32 GiB, or 0 for the default");
+        }
+        if (options.RequestIdRetention < IdRules.RetentionMin || options.RequestIdRetention > IdRules.RetentionMax)
+        {
+            throw new NodeStartException(
+                "RequestIdRetention is out of range: set a time from ten minutes (00:10:00) to a year (366.00:00:00)");
         }
         if (options.LeaderPriority is < 0 or > byte.MaxValue)
         {

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Synod.Client;
+using Synod.Client.Coordination;
 using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Typed;
@@ -13,13 +15,41 @@ public sealed class Replicated<T>
     private readonly TypedState _typed;
     private readonly GroupRequests _requests;
 
-    internal Replicated(TypedState typed) => (_typed, _requests) = (typed, typed.Requests);
+    /// <summary>Null unless <see cref="IfHeld"/> has made this object.</summary>
+    private readonly FencedCalls? _fenced;
+
+    internal Replicated(TypedState typed, FencedCalls? fenced = null)
+    {
+        _typed = typed;
+        _requests = typed.Requests;
+        _fenced = fenced;
+    }
 
     /// <summary>
     /// Why this version of the application cannot use the rows of a <see cref="TypedStateMachine"/>, with table and
     /// property; null if no reason is known. The health check has it too.
     /// </summary>
     public string? Problem => _typed.Upkeep.Problem;
+
+    /// <summary>
+    /// The same <see cref="TypedStateMachine"/> for the holder of a lock or a leadership. Each command, read and watch
+    /// of the result first checks the lock, and throws a <see cref="LockLostException"/> if it is lost. Once such a
+    /// call has succeeded, no command of a former holder can take effect, even if that holder was suspended.
+    /// </summary>
+    /// <param name="held">A lock of <see cref="ILocks"/>, a leadership, or the lock of a scheduled run.</param>
+    /// <exception cref="ArgumentException">The lock does not come from a <see cref="SynodClient"/>.</exception>
+    /// <exception cref="InvalidOperationException">The state is not typed, or has a lock already.</exception>
+    public Replicated<T> IfHeld(IHeldLock held)
+    {
+        ArgumentNullException.ThrowIfNull(held);
+        if (!_typed.IsTyped || _fenced is not null)
+        {
+            throw new InvalidOperationException($"IfHeld takes one lock, and {_requests.Name} must be a typed state.");
+        }
+        return held is Ownership ownership
+            ? new(_typed, new FencedCalls(_typed, ownership))
+            : throw new ArgumentException("The lock does not come from a SynodClient.", nameof(held));
+    }
 
     /// <summary>Carries out a command of a <see cref="TypedStateMachine"/>, at most once.</summary>
     /// <typeparam name="TAnswer">What the command returns.</typeparam>
@@ -33,11 +63,12 @@ public sealed class Replicated<T>
     /// <exception cref="UniqueIndexException">The command would break a unique index.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
         ICommand<T, TAnswer> command, CancellationToken cancellationToken = default) =>
-        _typed.ExecuteAsync(command, null, cancellationToken);
+        _typed.ExecuteAsync(command, null, _fenced, cancellationToken);
 
     /// <summary>
     /// Carries out a command of a <see cref="TypedStateMachine"/> that may be repeated after any failure, on any
-    /// instance. A repetition gets the first answer. The cluster keeps the last 32 MiB of answers, about 80,000.
+    /// instance. A repetition gets the first answer, or the first exception of Apply. The cluster remembers the id for
+    /// at least <see cref="SynodNodeOptions.RequestIdRetention"/>.
     /// </summary>
     /// <typeparam name="TAnswer">What the command returns. It is stored as JSON.</typeparam>
     /// <param name="command">The command. If its Apply throws, nothing changes, and this call throws the same.</param>
@@ -45,10 +76,12 @@ public sealed class Replicated<T>
     /// Up to 256 characters that only this command and its repetitions have. With null, each call is a new command.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
-    /// <exception cref="SynodException">There was no answer in time, or the state is full.</exception>
+    /// <exception cref="SynodException">There was no answer in time, or the state or its ids are full.</exception>
     /// <exception cref="StateFormatException">The command, its answer or a value does not survive JSON.</exception>
     /// <exception cref="UniqueIndexException">The command would break a unique index.</exception>
     /// <exception cref="RequestIdReusedException">Another command was carried out with this id.</exception>
+    /// <exception cref="RequestAlreadyDoneException">The command is done, but its answer is no longer kept.</exception>
+    /// <exception cref="RequestRefusedException">The command has thrown an exception that is not kept.</exception>
     public Task<TAnswer> ExecuteAsync<TAnswer>(
         ICommand<T, TAnswer> command, string? requestId, CancellationToken cancellationToken = default)
     {
@@ -57,7 +90,7 @@ public sealed class Replicated<T>
             ArgumentException.ThrowIfNullOrEmpty(requestId);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(requestId.Length, StoredCommand<T>.RequestIdLengthMax);
         }
-        return _typed.ExecuteAsync(command, requestId, cancellationToken);
+        return _typed.ExecuteAsync(command, requestId, _fenced, cancellationToken);
     }
 
     /// <summary>Applies a command on every member.</summary>
@@ -88,7 +121,9 @@ public sealed class Replicated<T>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="SynodException">The state could not be read in time.</exception>
     public Task<TResult> ReadAsync<TResult>(Func<T, TResult> read, CancellationToken cancellationToken = default) =>
-        _typed.ReadAsync(read, linearizable: true, cancellationToken);
+        _fenced is null
+            ? _typed.ReadAsync(read, linearizable: true, cancellationToken)
+            : ReadAsHolderAsync(_fenced, read, cancellationToken);
 
     /// <summary>
     /// Reads the state of this instance, which needs no majority. It has the commands that were done here, but can lack
@@ -97,7 +132,9 @@ public sealed class Replicated<T>
     /// <inheritdoc cref="ReadAsync"/>
     public Task<TResult> ReadLocalAsync<TResult>(
         Func<T, TResult> read, CancellationToken cancellationToken = default) =>
-        _typed.ReadAsync(read, linearizable: false, cancellationToken);
+        _fenced is null
+            ? _typed.ReadAsync(read, linearizable: false, cancellationToken)
+            : ReadAsHolderAsync(_fenced, read, cancellationToken);
 
     /// <summary>
     /// Follows rows of a <see cref="TypedStateMachine"/>. The first list adds the present rows, and can be empty. Each
@@ -115,7 +152,8 @@ public sealed class Replicated<T>
         where TRow : notnull
     {
         ArgumentNullException.ThrowIfNull(rows);
-        return _typed.Watches.WatchAsync(state => rows((T)(object)state), cancellationToken);
+        var changes = _typed.Watches.WatchAsync(state => rows((T)(object)state), cancellationToken);
+        return _fenced is null ? changes : WatchAsHolderAsync(_fenced, changes, cancellationToken);
     }
 
     /// <inheritdoc cref="WatchAsync{TRow}(Func{T, RowRange{TRow}}, CancellationToken)"/>
@@ -125,5 +163,23 @@ public sealed class Replicated<T>
     {
         ArgumentNullException.ThrowIfNull(rows);
         return WatchAsync(state => rows(state).Range(null, null), cancellationToken);
+    }
+
+    private static async IAsyncEnumerable<TChanges> WatchAsHolderAsync<TChanges>(
+        FencedCalls fenced, IAsyncEnumerable<TChanges> changes,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await fenced.PassAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (var each in changes.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            yield return each;
+        }
+    }
+
+    private async Task<TResult> ReadAsHolderAsync<TResult>(
+        FencedCalls fenced, Func<T, TResult> read, CancellationToken cancellationToken)
+    {
+        await fenced.PassAsync(cancellationToken).ConfigureAwait(false);
+        return await _typed.ReadAsync(read, linearizable: true, cancellationToken).ConfigureAwait(false);
     }
 }

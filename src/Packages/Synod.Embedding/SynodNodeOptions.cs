@@ -158,6 +158,18 @@ public sealed class SynodNodeOptions
     public long StateBytesMax { get; set; }
 
     /// <summary>
+    /// How long a typed state remembers each request id at least: from ten minutes, the default, to a year. The longest
+    /// time among the members counts.
+    /// </summary>
+    public TimeSpan RequestIdRetention { get; set; } = IdRules.RetentionMin;
+
+    /// <summary>
+    /// The most memory for the request ids of each typed state, at 40 bytes an id. With 0, it is a quarter of the
+    /// state's share of the memory, up to 256 MiB. The lowest limit among the members counts.
+    /// </summary>
+    public long RequestIdBytesMax { get; set; }
+
+    /// <summary>
     /// Whether this node refuses the writes of keys and objects that would delay other clients for more than about
     /// 100 ms, such as the deletion of a million keys. Set it on all members.
     /// </summary>

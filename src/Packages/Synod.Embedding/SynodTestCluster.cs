@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Synod.Client;
+using Synod.Paxos;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
 
@@ -13,6 +14,10 @@ namespace Synod;
 public sealed class SynodTestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Heartbeat = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>No member can be missing here, so a start is only slow if the machine is busy.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
 
     private readonly Func<int, SynodNode> _create;
     private readonly SynodNode[] _nodes;
@@ -68,6 +73,7 @@ public sealed class SynodTestCluster : IAsyncDisposable
                 Network = network,
                 Files = files,
                 HeartbeatInterval = Heartbeat,
+                StartTimeout = StartTimeout,
                 ScheduleClock = clock,
             };
             for (var member = 0; member < members; member++)
@@ -82,6 +88,7 @@ public sealed class SynodTestCluster : IAsyncDisposable
             await Task.WhenAll(cluster._nodes.Select(node => node.OpenAsync(cancellationToken))).ConfigureAwait(false);
             await Task.WhenAll(cluster._nodes.Select(node => node.WaitUntilServingAsync(cancellationToken)))
                 .ConfigureAwait(false);
+            await cluster.WaitUntilFormedAsync(cancellationToken).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -123,4 +130,31 @@ public sealed class SynodTestCluster : IAsyncDisposable
     }
 
     private static string NameOf(int index) => $"n{index + 1}";
+
+    private static bool IsForming(SynodNode node, string[] machines) => node.Host is { Faulted.IsCompleted: false } host
+        && (!host.HasLeader || (host.Store.Membership.Gate is { IsOpen: false } gate && !gate.IsHeld())
+            || Array.Exists(machines, name => host.Group(name) is { Fault: null } group
+                && group.Status.Leader == NodeId.None));
+
+    /// <summary>
+    /// Waits until all nodes know the leaders of all logs at one moment, and have the newest data format. Otherwise the
+    /// rest of the start would count toward the timeout of the first request.
+    /// </summary>
+    private async Task WaitUntilFormedAsync(CancellationToken cancellationToken)
+    {
+        // A state machine that some nodes lack may never get a leader.
+        string[] machines =
+        [
+            .. from machine in _nodes.SelectMany(static node => node.Options.StateMachines)
+               where !machine.IsRemoved
+               group machine by (machine.Number, machine.Name) into same
+               where same.Count() == _nodes.Length
+               select same.Key.Name,
+        ];
+        using var timeout = new CancellationTokenSource(_nodes[0].Options.StartTimeout);
+        while (!timeout.IsCancellationRequested && Array.Exists(_nodes, node => IsForming(node, machines)))
+        {
+            await Task.Delay(PollEvery, cancellationToken).ConfigureAwait(false);
+        }
+    }
 }

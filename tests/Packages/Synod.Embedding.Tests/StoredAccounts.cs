@@ -40,6 +40,19 @@ internal sealed class StoredAccounts() : ContractState(StoredAccountsJson.Defaul
             await accounts.ReadAsync(static state => state.ByCity.Find("Bern").Values.Single()));
     }
 
+    /// <summary>New answers displace those of the release, whose ids must still be known.</summary>
+    public static async Task AssertIdsOutlastAnswersAsync(Replicated<StoredAccounts> accounts)
+    {
+        for (var number = 0; number * LongAnswer.Length <= RowStore.AnswersBytesMax; number++)
+        {
+            await accounts.ExecuteAsync(new LongAnswer(), requestId: $"long {number}");
+        }
+        await Assert.ThrowsAsync<RequestAlreadyDoneException>(
+            () => accounts.ExecuteAsync(new StoredDeposit(1), requestId: "request 1"));
+        await Assert.ThrowsAsync<RequestIdReusedException>(
+            () => accounts.ExecuteAsync(new StoredDeposit(1), requestId: "request 2"));
+    }
+
     private static int SumUpTo(int number) => number * (number + 1) / 2;
 }
 
@@ -59,6 +72,14 @@ internal sealed record StoredDeposit(int Amount) : ICommand<StoredAccounts, Stor
     }
 }
 
+internal sealed record LongAnswer : ICommand<StoredAccounts, string>
+{
+    public const int Length = 1_000_000;
+
+    public string Apply(StoredAccounts state) => new('x', Length);
+}
+
+[JsonSerializable(typeof(LongAnswer))]
 [JsonSerializable(typeof(StoredDeposit))]
 [JsonSerializable(typeof(StoredStatement))]
 [JsonSerializable(typeof(StoredAccount))]

@@ -65,6 +65,10 @@ public sealed class StoredApplicationTests : IDisposable
             {
                 await StoredParcels.AssertContinuesAsync(nodes[0].StateMachine<StoredParcels>("parcels"));
             }
+            if (format > 7)
+            {
+                await StoredAccounts.AssertIdsOutlastAnswersAsync(nodes[0].StateMachine<StoredAccounts>("accounts"));
+            }
             (await nodes[0].StateMachine<Counter>("counter").ExecuteAsync(Counter.Add(1))).EnsureDone();
             Assert.Equal(Total + 1, await nodes[2].StateMachine<Counter>("counter").ReadAsync(counter => counter.Total));
         });

@@ -43,9 +43,10 @@ public abstract class TypedStateMachine : IStateMachine
 
     ulong IStateMachine.EffectSum => _store.Sum;
 
-    byte IStateMachine.FormatVersion => Rows.HasIndexes
-        ? Rows.Of(RowKey.Indexes).Between(null, null).Max(static entry => IndexDefinition.FormatOf(entry.Row))
-        : RowStore.FirstFormat;
+    byte IStateMachine.FormatVersion => Rows.Ids is not null ? RowStore.IdFormat
+        : Rows.HasIndexes
+            ? Rows.Of(RowKey.Indexes).Between(null, null).Max(static entry => IndexDefinition.FormatOf(entry.Row))
+            : RowStore.FirstFormat;
 
     internal StateJson Json { get; }
 
@@ -72,7 +73,7 @@ public abstract class TypedStateMachine : IStateMachine
     ISnapshotCursor IStateMachine.OpenSnapshot() => _store.OpenSnapshot();
 
     ISnapshotBuilder? IStateMachine.BuildFromSnapshot(byte formatVersion) =>
-        formatVersion is >= RowStore.FirstFormat and <= RowStore.InnerIndexFormat ? RowStore.Build(With) : null;
+        formatVersion is >= RowStore.FirstFormat and <= RowStore.IdFormat ? RowStore.Build(With) : null;
 
     /// <summary>A state for one read. Later commands do not change it.</summary>
     internal TypedStateMachine ViewOf(Rows rows) => With(new UnitOfWork(rows, this, isReadOnly: true));

@@ -9,6 +9,9 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
 
     public Place Place => place;
 
+    /// <summary>A text that no other owner of anything has.</summary>
+    public string Identity => FormattableString.Invariant($"{place.Key} {place.Lease.Id} {place.Revision}");
+
     /// <inheritdoc/>
     public string Name => place.Name;
 
@@ -40,6 +43,18 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
     {
         var change = new KeyTransaction().IfHeld(this).Put(KeyTransaction.PutOf(place.Key, value, place.Lease.Id));
         return (await keys.CommitAsync(change, cancellationToken).ConfigureAwait(false)).EnsureDone();
+    }
+
+    /// <summary>Asks the servers whether this process is still the owner.</summary>
+    /// <exception cref="LockLostException">It is not.</exception>
+    public async Task RequireHeldAsync(CancellationToken cancellationToken)
+    {
+        if (Lost.IsCancellationRequested
+            || !place.Is(await keys.GetAsync(place.Key, cancellationToken).ConfigureAwait(false)))
+        {
+            place.MarkLost();
+            throw new LockLostException(Name);
+        }
     }
 
     /// <summary>

@@ -20,6 +20,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     /// <summary>How long the first commands wait for members that start together with this one.</summary>
     private static readonly TimeSpan OthersWithin = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a member waits for the leader to store the next converted rows.</summary>
+    private static readonly TimeSpan ConversionsWithin = TimeSpan.FromSeconds(2);
+
     /// <summary>Building an index can take long, so it has no timeout and does not hold up the commands.</summary>
     private readonly TypedWriter _writer = new(state, state.Requests.CommitAsync, Timeout.InfiniteTimeSpan);
     private readonly CancellationTokenSource _stopping = new();
@@ -32,9 +35,9 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private Task? _running;
 
     /// <summary>All that the last registration has depended on. It is repeated only after a change.</summary>
-    private (RowTree, RowTree, string, long) _registered;
+    private (RowTree, RowTree, string, long, IdRules?) _registered;
     private long _membersKnownAt;
-    private volatile WriterRules _rules = new();
+    private volatile WriterRules? _rules;
     private volatile Obstacle? _problem;
     private volatile string? _refusal;
     private volatile string? _warning;
@@ -52,7 +55,10 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     /// <summary>Completes when all rows were checked once.</summary>
     public Task Checked => _checked.Task;
 
-    public WriterRules Rules => _rules;
+    public IdUpkeep Ids { get; } = new(node);
+
+    /// <summary>Those of the last pass, with the present state of the gate.</summary>
+    public WriterRules Rules => (_rules ?? new() { Ids = Ids.OwnRules(Share) }) with { IsBeforeGate = !Ids.IsGateOpen };
 
     /// <summary>Why this version cannot use the rows; null if it can.</summary>
     public string? Problem => _problem?.Reason;
@@ -139,8 +145,11 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         await _view.RefreshAsync(host, replica.Rows, _stopping.Token).ConfigureAwait(false);
         _membersKnownAt = _membersKnownAt == 0 ? Stopwatch.GetTimestamp() : _membersKnownAt;
         var mayWait = !Started.IsCompleted && Stopwatch.GetElapsedTime(_membersKnownAt) < OthersWithin;
-        _rules = new(InstanceShape.AllIn(replica.Rows).Where(i => i.Member != _view.Members.Self)
-            .Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min());
+        var others = InstanceShape.AllIn(replica.Rows).Where(each => each.Member != _view.Members.Self).ToList();
+        _rules = new(others.Select(static each => each.Shape.BytesMax).Append(OwnBytesMax).Min())
+        {
+            Ids = others.Aggregate(Ids.OwnRules(Share), static (rules, other) => rules.And(other.Shape.Ids)),
+        };
         // Only indexes, formats and the contract depend on the registration, which takes further rounds.
         if (replica is { Schema.Indexes: [], Rows.HasIndexes: false, Json.HasContract: false }
             && !WritesOlderFormat(replica))
@@ -172,6 +181,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         if (problem is null)
         {
             // The first check ends afterwards, so a rolling deployment waits for it.
+            await AwaitConversionsOfLeaderAsync().ConfigureAwait(false);
             _unconverted = await FinishAsync(Upkeep.StoreConversions(), "storing the converted rows")
                 .ConfigureAwait(false);
         }
@@ -182,18 +192,46 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         _warnings ??= new(_view);
         Report(problem, problem is null ? _warnings.FirstOf(replica, Rules, unreadable, _delay ?? _unconverted) : null);
         await ExpireAsync(Refusal is null ? replica.Schema.Indexes : []).ConfigureAwait(false);
+        if (Ids.VoteFor(replica.Rows, _view.Members, Rules.Ids) is { } vote
+            && await FinishAsync(vote, "the clock of the request ids").ConfigureAwait(false) is { } reason)
+        {
+            state.Log.UpkeepWaits(state.Requests.Name, reason);
+        }
+    }
+
+    /// <summary>Otherwise all members would convert the same rows, and all but one would have a conflict.</summary>
+    private async Task AwaitConversionsOfLeaderAsync()
+    {
+        (string Format, string Key)? awaited = null;
+        var since = 0L;
+        while (_unconverted is null && state.Requests.Group?.Status is { } status && status.Leader != status.Self
+            && state.Requests.Replica is { } replica
+            && Upkeep.FirstUnconverted(replica, replica.Rows) is var (format, key))
+        {
+            if (awaited != (format.Name, key))
+            {
+                awaited = (format.Name, key);
+                since = Stopwatch.GetTimestamp();
+            }
+            else if (Stopwatch.GetElapsedTime(since) > ConversionsWithin)
+            {
+                return;
+            }
+            await Task.Delay(Tick, _stopping.Token).ConfigureAwait(false);
+        }
     }
 
     private async Task<Obstacle?> RegisterAsync(Rows rows)
     {
         var (members, bytesMax) = (_view.Members, OwnBytesMax);
         var names = $"{string.Join(' ', members.All)}, {rows.Of(RowKey.Instances).Keys.Any(members.HasLeft)}";
-        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax);
+        var ids = Ids.IsGateOpen ? Ids.OwnRules(Share) : null;
+        var inputs = (rows.Of(RowKey.Instances), rows.Of(RowKey.Indexes), names, bytesMax, ids);
         if (inputs == _registered)
         {
             return null;
         }
-        var registration = new Registration(members, bytesMax);
+        var registration = new Registration(members, bytesMax, ids);
         var failure = await FinishAsync(registration.Step, "its registration").ConfigureAwait(false);
         _refusal = registration.Refusal is { } reason ? $"the cluster refuses this version: {reason}" : null;
         _delay = registration.Delay;

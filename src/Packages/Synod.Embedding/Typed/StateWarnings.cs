@@ -25,6 +25,13 @@ internal sealed class StateWarnings(MemberView members)
                 CultureInfo.InvariantCulture,
                 $"it takes {rows.Bytes} of {rules.BytesMax} bytes of memory, and refuses to grow above that"));
         }
+        if (rules.Ids.YoungIdsIn(rows) is var young && young * 100 > (long)rules.Ids.IdsMax * FullPercent)
+        {
+            return ("ids", string.Create(
+                CultureInfo.InvariantCulture,
+                $"{young} of at most {rules.Ids.IdsMax} request ids are too recent to be forgotten, and it refuses new "
+                + $"ids above that; raise {nameof(SynodNodeOptions.RequestIdBytesMax)} on every member"));
+        }
         if (delay is not null)
         {
             return ("deployment", $"its deployment cannot end: {delay}");

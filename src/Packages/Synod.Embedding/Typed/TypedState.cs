@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Synod.Client;
 using Synod.Contracts;
@@ -10,7 +13,6 @@ namespace Synod.Typed;
 /// <summary>What a node has for one state machine of the application. Most of it only serves a typed one.</summary>
 internal sealed class TypedState
 {
-    private readonly TypedWriter _writer;
     private readonly bool _isDeclaredTyped;
     private volatile StateJson? _json;
     private volatile bool _hasIndexes;
@@ -19,12 +21,14 @@ internal sealed class TypedState
     {
         (Requests, Log) = (new GroupRequests(node, name), log);
         _isDeclaredTyped = node.Options.StateMachineTypes[name].IsAssignableTo(typeof(TypedStateMachine));
-        _writer = new TypedWriter(this, Requests.CommitAsync, Requests.Timeout);
+        Writer = new TypedWriter(this, Requests.CommitAsync, Requests.Timeout);
         Watches = new Watches(this);
         Upkeep = new StateUpkeep(this, node);
     }
 
     public GroupRequests Requests { get; }
+
+    public TypedWriter Writer { get; }
 
     public ILogger Log { get; }
 
@@ -39,6 +43,20 @@ internal sealed class TypedState
 
     /// <summary>Gets each state machine that the node creates, before its recovery.</summary>
     /// <exception cref="StateFormatException">Its class has a mistake, so the node must not start.</exception>
+    /// <remarks>Without the dependencies, trimming would hide comparers from <see cref="StoredComparers"/>.</remarks>
+    [DynamicDependency("Comparer", typeof(Dictionary<,>))]
+    [DynamicDependency("Comparer", typeof(HashSet<>))]
+    [DynamicDependency("Comparer", typeof(OrderedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedList<,>))]
+    [DynamicDependency("Comparer", typeof(SortedSet<>))]
+    [DynamicDependency("Comparer", typeof(ConcurrentDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(FrozenDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(FrozenSet<>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableDictionary<,>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableHashSet<>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableSortedDictionary<,>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableSortedSet<>))]
     public IStateMachine Adopt(IStateMachine created)
     {
         if (created is TypedStateMachine typed)
@@ -51,7 +69,7 @@ internal sealed class TypedState
     }
 
     public async Task<TAnswer> ExecuteAsync<T, TAnswer>(
-        ICommand<T, TAnswer> command, string? requestId, CancellationToken cancellationToken)
+        ICommand<T, TAnswer> command, string? requestId, FencedCalls? fenced, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
         using var span = StateTraces.Start("command", Requests.Name, command.GetType());
@@ -63,7 +81,13 @@ internal sealed class TypedState
                 throw new StateFormatException($"The state machine {Requests.Name} takes no command: {refusal}");
             }
             var stored = new StoredCommand<T>(_json!, command, requestId);
-            return (TAnswer)(await _writer.ExecuteAsync(stored, span, cancellationToken).ConfigureAwait(false))!;
+            if (requestId is not null)
+            {
+                await Upkeep.Ids.AwaitGateAsync(cancellationToken).ConfigureAwait(false);
+            }
+            var answer = fenced?.PassAsync(stored, span, cancellationToken)
+                ?? Writer.ExecuteAsync(stored, span, cancellationToken);
+            return (TAnswer)(await answer.ConfigureAwait(false))!;
         }
         catch (Exception e) when (span.Fail(e))
         {
@@ -149,7 +173,8 @@ internal sealed class TypedState
     }
 
     public SynodException Refusal(StateFullException full) => new(
-        $"the state machine {Requests.Name} is full: {full.Message}. Remove rows, give every member more memory, or "
-        + $"set {nameof(SynodNodeOptions.StateBytesMax)}",
+        $"the state machine {Requests.Name} is full: {full.Message}. " + (full.IsOfIds
+            ? $"Repeat the command later, or raise {nameof(SynodNodeOptions.RequestIdBytesMax)} on every member"
+            : $"Remove rows, give every member more memory, or set {nameof(SynodNodeOptions.StateBytesMax)}"),
         full);
 }

@@ -89,16 +89,22 @@ internal sealed class TypedStates(SynodNode node, ILogger log) : IAsyncDisposabl
         var meter = new Meter(new MeterOptions(StateTraces.Name) { Scope = scope });
         Interlocked.Exchange(ref _meter, meter)?.Dispose();
         meter.CreateObservableGauge(
-            "synod_table_rows", () => Tables(static table => table.Rows.Count),
+            "synod_table_rows", () => Tables(static table => table.Rows.Count).Concat(Ids(each: 1)),
             description: "The rows of each table of a typed state.");
         meter.CreateObservableGauge(
-            "synod_table_bytes", () => Tables(static table => table.Bytes),
+            "synod_table_bytes", () => Tables(static table => table.Bytes).Concat(Ids(IdTable.BytesPerId)),
             description: "The memory of each table of a typed state, with its indexes.");
         meter.CreateObservableCounter(
             "synod_table_conflicts_total",
             () => Typed.SelectMany(static state => state.Conflicts.Select(each => Of(state, each.Key, each.Value))),
             description: "Transactions of this instance that ran again, by a table that had changed.");
     }
+
+    private IEnumerable<Measurement<long>> Ids(int each) =>
+        from state in Typed
+        let ids = state.Requests.Replica?.Rows.Ids
+        where ids is not null
+        select Of(state, RowKey.Ids, ids.Count * each);
 
     private IEnumerable<Measurement<long>> Tables(Func<StoredTable, long> measure) =>
         from state in Typed

@@ -54,7 +54,7 @@ internal sealed class OutboxSender(Replicated<Shop> shop, IMailer mailer) : ILea
             foreach (var message in changes.Where(change => change.Kind == RowChangeKind.Added))
             {
                 await mailer.SendAsync(message.Key, message.New!, stoppingToken);
-                await shop.ExecuteAsync(new MarkSent(message.Key), stoppingToken);
+                await shop.IfHeld(leadership).ExecuteAsync(new MarkSent(message.Key), stoppingToken);
             }
         }
     }

@@ -15,7 +15,8 @@ namespace Synod.Simulator.Growth.Suites;
 internal sealed class TypedSuite : Suite
 {
     private static readonly UpkeepMembers Members = new("self", ["self"], ["self"], static _ => false);
-    private static readonly Type[] Types = [typeof(Table<>), typeof(RowRange<>), typeof(TableIndex<>), typeof(Cell<>)];
+    private static readonly Type[] Types =
+        [typeof(Table<>), typeof(RowRange<>), typeof(RowSequence<>), typeof(TableIndex<>), typeof(Cell<>)];
 
     private readonly Shop _shop = new();
     private StateMachineNode _node = null!;
@@ -70,7 +71,9 @@ internal sealed class TypedSuite : Suite
         Page("Table.Values", static shop => shop.Orders.Values),
         Page("Table.Range", static shop => shop.Orders.Range("000100", null)),
         Page("Table.WithPrefix", static shop => shop.Orders.WithPrefix("0")),
-        Of("Table.GetEnumerator, all rows", static shop => shop.Orders.All(static pair => pair.Value.Code != 0)),
+        Of(
+            "RowSequence.GetEnumerator, all rows of a table",
+            static shop => shop.Orders.All(static pair => pair.Value.Code != 0)),
         Of("Table.Index, a count", static shop => shop.ByCustomer.Find("ann").Count > 0),
         Of("Table.UniqueIndex, one row", static shop => shop.ByCode.Find(7).Single().Value.Code == 7),
         new("Table.ExpiryIndex, one row expires", ExpireAsync, () => ExecuteAsync(
@@ -82,7 +85,11 @@ internal sealed class TypedSuite : Suite
         Page("RowRange.Keys", static shop => shop.ByCustomer.Find("ann").Keys),
         Page("RowRange.Values", static shop => shop.ByCustomer.Find("ann").Values),
         Page("RowRange.Descending", static shop => shop.Orders.WithPrefix("0").Descending()),
-        Of("RowRange.GetEnumerator, all rows", static shop => shop.ByCustomer.Find("ann").ToList().Count > 0),
+        Of("RowSequence.GetEnumerator, all rows", static shop => shop.ByCustomer.Find("ann").ToList().Count > 0),
+        Of("RowSequence.Count", static shop => Enumerable.Count(shop.ByCustomer.Find("ann").Values) > 0),
+        Of("RowSequence.Last", static shop => shop.ByCustomer.Find("ann").Last().Value.Code != 0),
+        Of("RowSequence.LastOrDefault", static shop => shop.Orders.Values.LastOrDefault() is not null),
+        Page("RowSequence.Reverse", static shop => shop.Orders.Reverse()),
     ];
 
     public override Task<IEnumerable<string>> OperationsAsync() => Task.FromResult(

@@ -27,12 +27,17 @@ internal sealed class RowTrial
             foreach (var format in work.Schema.Formats.Where(static each => each.Table != RowKey.Answers))
             {
                 work.Scan(new(format.Table)); // Otherwise a row could arrive between the trial and the admission.
+                // Otherwise each index would convert all rows again to find its misfits.
+                var misfits = work.Schema.Indexes
+                    .Where(index => _triedUpTo == 0 && index.Format.Name == format.Name && index.MayHaveMisfitsIn(rows))
+                    .Select(static index => new IndexTrial(index, [])).ToList();
                 var untried = rows.Of(format.Table).WrittenAfter(_triedUpTo);
                 foreach (var (name, row) in untried.Where(entry => (format.Part ?? entry.Key) == entry.Key))
                 {
                     tried = new(format.Table, name);
-                    Try(tried, row, format);
+                    Try(tried, row, format, misfits);
                 }
+                misfits.ForEach(each => each.Index.KeepMisfits(rows.Of(format.Table), RowTree.Of(each.Misfits)));
             }
             Array.ForEach(work.Schema.Indexes, index => RequireUnchangedValues(index, rows));
             foreach (var index in work.Schema.Indexes.Where(static each => each.Definition.Kind == IndexKind.Unique))
@@ -53,7 +58,7 @@ internal sealed class RowTrial
         _triedUpTo = rows.Revision;
         return null;
 
-        void Try(RowKey key, Row row, RowFormat format)
+        void Try(RowKey key, Row row, RowFormat format, List<IndexTrial> misfits)
         {
             if (format.Id?.Invoke() is { } id && id.IdOf(key.Key) is null)
             {
@@ -66,13 +71,28 @@ internal sealed class RowTrial
             {
                 RefuseUnknown(key, json, rules);
             }
-            if (HasConversionAfter(format, row.Upgrades))
+            var isConverted = HasConversionAfter(format, row.Upgrades);
+            var takesWayBack = HasConversionAfter(format, rules.Written);
+            if (!isConverted && !takesWayBack && misfits.Count == 0)
             {
-                RequireRoom(key, new(work.Json.Write(value, format.Type), format.Version));
+                return;
             }
-            if (HasConversionAfter(format, rules.Written))
+            var own = new Row(work.Json.Write(value, format.Type), format.Version);
+            if (isConverted)
             {
-                codec.Write(key, format, work.Json.Write(value, format.Type));
+                RequireRoom(key, own);
+            }
+            if (takesWayBack)
+            {
+                var isSource = row.Upgrades == rules.Written && own.Json.AsSpan().SequenceEqual(json);
+                codec.Write(key, format, own.Json, isSource ? row.Json : null);
+            }
+            foreach (var (index, found) in misfits)
+            {
+                if (index.Definition.ValuesOf(row) != index.Definition.ValuesOf(own))
+                {
+                    found.Add((key.Key, row));
+                }
             }
         }
     }
@@ -136,4 +156,6 @@ internal sealed class RowTrial
                 + "next deployment.");
         }
     }
+
+    private sealed record IndexTrial(DeclaredIndex Index, List<(string Key, Row Row)> Misfits);
 }

@@ -63,6 +63,8 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
         return changed is null ? answer : RowText.BytesOf(changed);
     }
 
+    private static bool IsOfAnswers(RowFormat format) => format.Table == RowKey.Answers;
+
     private static bool IsInside(JsonNode? part, JsonNode outer) =>
         part is not null && (part == outer || IsInside(part.Parent, outer));
 
@@ -93,7 +95,7 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
     /// <remarks>Among the formats of a type, the kept one comes first. Another would repeat its upgrades.</remarks>
     private List<(RowFormat Format, JsonPlace Place)> PartsOf(byte[] answer, RowFormat[] formats, AnswerNote? note)
     {
-        if (formats.Length == 0)
+        if (formats.Length == 0 || (JsonPlace.IsExact(type) && !Array.Exists(formats, IsOfAnswers)))
         {
             return [];
         }

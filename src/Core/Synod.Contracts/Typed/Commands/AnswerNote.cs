@@ -21,6 +21,7 @@ internal sealed record AnswerNote(
     private const int ItemsMax = 32;
 
     private static readonly ConditionalWeakTable<Type, string> s_names = [];
+    private static readonly ConditionalWeakTable<ValueShape[], Paths> s_paths = [];
 
     /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
@@ -40,14 +41,16 @@ internal sealed record AnswerNote(
 
     private string ClassName => Command.Split(',', '[')[0].Split('.', '+')[^1];
 
-    public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json) => new(
-        s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}"),
-        json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes),
-        [.. json.Shapes.Of(answer).Skip(1).Take(ItemsMax).Select(static value => ChecksumOf(value.Path))], [])
+    public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json)
     {
-        CalculatedPaths = [.. from value in json.Shapes.Of(answer) where !value.IsData select ChecksumOf(value.Path)],
-        Objects = [.. ObjectsIn(bytes, command, json)],
-    };
+        var paths = s_paths.GetValue(json.Shapes.Of(answer), static shape => new(shape));
+        var name = s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}");
+        return new(name, json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes), paths.First, [])
+        {
+            CalculatedPaths = paths.Calculated,
+            Objects = [.. ObjectsIn(bytes, command, json)],
+        };
+    }
 
     public static AnswerNote Read(ReadOnlyMemory<byte> bytes)
     {
@@ -174,10 +177,8 @@ internal sealed record AnswerNote(
     /// </summary>
     private static IEnumerable<(uint Path, uint Value)> ObjectsIn(byte[] bytes, Type command, StateJson json)
     {
-        var places = json.Shapes.Of(command).Skip(1).Where(static each => each.IsData)
-            .Where(static each => each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false });
         JsonNode? root = null;
-        foreach (var place in places.Take(ItemsMax))
+        foreach (var place in s_paths.GetValue(json.Shapes.Of(command), static shape => new(shape)).Objects)
         {
             root ??= RowText.Parse(bytes)!;
             var objects = RowPath.Find(root, place.Path).OfType<JsonObject>().ToList();
@@ -221,5 +222,18 @@ internal sealed record AnswerNote(
                 }
             }
         }
+    }
+
+    /// <summary>What each note needs of the shape of its answer or its command.</summary>
+    private sealed class Paths(ValueShape[] shape)
+    {
+        public uint[] First { get; } = [.. shape.Skip(1).Take(ItemsMax).Select(static each => ChecksumOf(each.Path))];
+
+        public uint[] Calculated { get; } = [.. from each in shape where !each.IsData select ChecksumOf(each.Path)];
+
+        public ValueShape[] Objects { get; } = [.. shape.Skip(1).Where(IsOptionalObjectOrMap).Take(ItemsMax)];
+
+        private static bool IsOptionalObjectOrMap(ValueShape each) =>
+            each.IsData && each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false };
     }
 }

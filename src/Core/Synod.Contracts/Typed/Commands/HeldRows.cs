@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Synod.Contracts.Typed;
 
 /// <summary>The objects that a command has. It may change them in place, so each is written again.</summary>
@@ -8,9 +10,14 @@ internal abstract class HeldRows(Rows before, StateJson json)
     /// <summary>Null for a removed row.</summary>
     private readonly SortedDictionary<RowKey, Held?> _held = [];
 
-    /// <summary>The rows that were set or removed since the last call of <see cref="Present"/>.</summary>
-    private readonly List<RowKey> _unlisted = [];
+    /// <summary>Each row that was read, set, removed or written again. A key can repeat.</summary>
+    private readonly List<RowKey> _touched = [];
 
+    /// <summary>One for each index that the command has searched.</summary>
+    private List<IndexFollower>? _followers;
+
+    /// <summary>The number of touched rows whose keys <see cref="_present"/> has.</summary>
+    private int _listed;
     private Rows _present = before;
 
     public List<(RowKey Key, Row? Row)> OwnRows { get; } = [];
@@ -32,6 +39,16 @@ internal abstract class HeldRows(Rows before, StateJson json)
     public virtual object? Hold(RowKey key, RowFormat format, object? value)
     {
         _held[key] = new Held(value!, format, json.Write(value, format.Type), IsRemoved: Has(key) == false);
+        foreach (var follower in CollectionsMarshal.AsSpan(_followers))
+        {
+            // The object still has the stored values, so the next scan need not write it again.
+            if (follower.Touched == _touched.Count && follower.Index.Format.Table == key.Table)
+            {
+                follower.Watch(key, value);
+                follower.Touched++;
+            }
+        }
+        _touched.Add(key);
         return value;
     }
 
@@ -42,29 +59,35 @@ internal abstract class HeldRows(Rows before, StateJson json)
     public virtual void Set(RowKey key, object value, RowFormat format, Row? stored)
     {
         _held[key] = new Held(value, format, null);
-        _unlisted.Add(key);
+        _touched.Add(key);
     }
 
     public void Remove(RowKey key)
     {
         _held[key] = null;
-        _unlisted.Add(key);
+        _touched.Add(key);
     }
 
     /// <summary>The state with the keys that the command has added and removed.</summary>
     /// <param name="table">The table that is scanned.</param>
-    /// <param name="withValues">Whether its rows need their present JSON too, for an index.</param>
-    public Rows Present(string table, bool withValues)
+    /// <param name="index">The index that is scanned, for which the rows need their present JSON too.</param>
+    public Rows Present(string table, DeclaredIndex? index)
     {
-        _unlisted.ForEach(key => _present = _present.With(key, _held[key] is null ? null : new Row([], 0)));
-        _unlisted.Clear();
-        foreach (var (key, held) in withValues ? _held.Where(each => each.Key.Table == table) : [])
+        for (; _listed < _touched.Count; _listed++)
         {
-            if (held is not null && json.WriteWithNulls(held.Value, held.Format.Type) is var bytes
-                && !bytes.AsSpan().SequenceEqual(_present.Find(key)!.Json))
+            var key = _touched[_listed];
+            if (_held[key] is not { } held)
             {
-                _present = _present.With(key, new Row(bytes, held.Format.Version));
+                _present = _present.With(key, null);
             }
+            else if (held.Before is null && (index is null || key.Table != table) && _present.Find(key) is null)
+            {
+                _present = _present.With(key, new Row([], 0));
+            }
+        }
+        if (index is not null)
+        {
+            Follow(index);
         }
         return _present;
     }
@@ -92,6 +115,48 @@ internal abstract class HeldRows(Rows before, StateJson json)
             }
         }
         return changed;
+    }
+
+    /// <summary>Writes only the rows again whose values in the index can have changed since its last scan.</summary>
+    private void Follow(DeclaredIndex index)
+    {
+        _followers ??= [];
+        var follower = _followers.Find(each => each.Index == index);
+        if (follower is null)
+        {
+            follower = new IndexFollower(index);
+            _followers.Add(follower);
+        }
+        var end = _touched.Count;
+        for (var next = follower.Touched; next < end; next++)
+        {
+            var key = _touched[next];
+            if (key.Table == index.Format.Table)
+            {
+                var held = _held[key];
+                if (held is not null && (held.Before is null || index.CanChangeInPlace))
+                {
+                    WriteAgain(key);
+                }
+                follower.Watch(key, held?.Value);
+            }
+        }
+        foreach (var key in follower.ChangedInPlace())
+        {
+            WriteAgain(key);
+        }
+        follower.Touched = _touched.Count;
+    }
+
+    private void WriteAgain(RowKey key)
+    {
+        var held = _held[key]!;
+        var bytes = json.WriteWithNulls(held.Value, held.Format.Type);
+        if (!bytes.AsSpan().SequenceEqual(_present.Find(key)?.Json))
+        {
+            _present = _present.With(key, new Row(bytes, held.Format.Version));
+            _touched.Add(key); // The other indexes get these values too, so their followers must note them.
+        }
     }
 
     /// <param name="Value">The object.</param>

@@ -11,7 +11,13 @@ internal readonly record struct Attempt(object? Answer, Exception? Error)
 
 /// <summary>What the members of the cluster allow a writer.</summary>
 /// <param name="BytesMax">The lowest limit for <see cref="Rows.Bytes"/>.</param>
-internal sealed record WriterRules(long BytesMax = long.MaxValue);
+internal sealed record WriterRules(long BytesMax = long.MaxValue)
+{
+    public IdRules Ids { get; init; } = IdRules.Default;
+
+    /// <summary>Whether a member may still run the release 0.5.0, which keeps only answers for request ids.</summary>
+    public bool IsBeforeGate { get; init; }
+}
 
 /// <summary>A command of the application, or a step of the <see cref="Upkeep"/>. It can run several times.</summary>
 internal interface IWork
@@ -19,11 +25,18 @@ internal interface IWork
     /// <summary>Names it in errors and traces.</summary>
     string Name { get; }
 
+    /// <summary>Null without a request id.</summary>
+    IdentifiedCommand? Identified => null;
+
     object? Run(TypedStateMachine machine, UnitOfWork work);
 }
 
 /// <summary>A command would take the state above its limit. The caller gets a <c>SynodException</c> for it.</summary>
-internal sealed class StateFullException(string message) : InvalidOperationException(message);
+internal sealed class StateFullException(string message) : InvalidOperationException(message)
+{
+    /// <summary>Whether the limit is that of the request ids.</summary>
+    public bool IsOfIds { get; init; }
+}
 
 /// <summary>Runs commands one after the other on a replica's rows, and collects them in one transaction.</summary>
 internal sealed class TransactionBuilder(
@@ -57,12 +70,21 @@ internal sealed class TransactionBuilder(
             attempt = default;
             return false; // Otherwise many small commands together would depend on the whole state.
         }
+        var identified = command.Identified;
+        if (identified is not null && _rows.Find(identified.Key) is { Stamp: 0 })
+        {
+            attempt = default;
+            return false; // A repetition needs the committed id.
+        }
+        var ids = identified is null ? null : IdsOfTransaction();
+        var id = identified is null ? null : new IdAttempt(identified, _committed, ids);
+        Func<UnitOfWork, object?> run = each => command.Run(machine, each);
         var work = new UnitOfWork(_rows, machine, isReadOnly: false);
         List<(RowKey Key, Row? Row)> changes;
         Rows after;
         try
         {
-            (var answer, changes) = UnitOfWork.Run(ref work, each => command.Run(machine, each));
+            (var answer, changes) = UnitOfWork.Run(ref work, id is null ? run : each => id.Run(each, run));
             attempt = new Attempt(answer, null) { Next = (command as RowCompletion)?.Next };
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
             // A completion passes the limit. Otherwise a full state would refuse the commands that make room.
@@ -81,7 +103,9 @@ internal sealed class TransactionBuilder(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            (attempt, changes, after) = (new Attempt(null, e), [], _rows);
+            attempt = new Attempt(null, e);
+            changes = id?.RefusalOf(e) is { } refusal ? [(identified!.Key, refusal)] : [];
+            after = changes.Aggregate(_rows, static (rows, each) => rows.With(each.Key, each.Row));
         }
         var bytes = BytesOf(changes);
         if (_writesBytes + bytes > WritesBytesMax)
@@ -91,6 +115,8 @@ internal sealed class TransactionBuilder(
         (_writesBytes, _rows) = (_writesBytes + bytes, after);
         DependOn(work); // Also after an exception, because stale rows may have caused it.
         Transaction.Writes.AddRange(changes);
+        id?.Record(attempt.Error);
+        Transaction.Ids ??= ids;
         _hasUnfinishedCommand = attempt.Next is not null;
         return true;
     }
@@ -98,6 +124,10 @@ internal sealed class TransactionBuilder(
     /// <summary>A shape does not count. Otherwise a command could fit only after another one has stored it.</summary>
     public static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
         change.Key.Table == RowKey.Shapes ? 0 : 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
+
+    /// <summary>Null before the gate. Ids in the state prove that it is open, also if this member is behind.</summary>
+    private IdChanges? IdsOfTransaction() =>
+        _rules.IsBeforeGate && _committed.Ids is null ? null : Transaction.Ids ?? new IdChanges(_rules.Ids);
 
     /// <summary>The state after a command, unless the command is too large or breaks a unique index.</summary>
     private Rows Checked(List<(RowKey Key, Row? Row)> changes, UnitOfWork work, bool isUpkeep)

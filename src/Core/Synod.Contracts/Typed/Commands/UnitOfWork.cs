@@ -49,23 +49,31 @@ internal sealed class UnitOfWork
     /// <summary>The ranges on which the command depends, with the rows that they lack.</summary>
     public List<RowSpan> Spans => field ??= [];
 
+    /// <summary>The indexes that this command has checked. Once is enough, because its rows stay.</summary>
+    private List<DeclaredIndex> UsableIndexes => field ??= [];
+
     /// <summary>The tree of a span, with the changes of the command so far.</summary>
     /// <exception cref="StateFormatException">The index cannot be used.</exception>
     public RowTree Scan(RowSpan span, DeclaredIndex? index = null)
     {
         CheckOpen();
-        var before = index?.EntriesIn(_rows) ?? _rows.Of(span.Table);
         if (_held is null)
         {
-            return before;
+            return index?.EntriesIn(_rows) ?? _rows.Of(span.Table);
+        }
+        var isFirstUse = index is not null && !UsableIndexes.Contains(index);
+        if (isFirstUse)
+        {
+            index!.EntriesIn(_rows);
+            UsableIndexes.Add(index);
         }
         Spans.Add(span);
-        if (index is not null)
+        if (isFirstUse)
         {
             // A misfit that another version writes meanwhile can belong to the range, although its entry is outside.
-            Spans.Add(new(index.MayGetMisfits(_rows) ? span.Table : RowKey.Instances));
+            Spans.Add(new(index!.MayGetMisfits(_rows) ? span.Table : RowKey.Instances));
         }
-        return _held.Present(span.Table, withValues: index is not null).Of(span)!;
+        return _held.Present(span.Table, index).Of(span)!;
     }
 
     /// <summary>A row as it was before the command.</summary>

@@ -17,7 +17,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
     {
         var what = $"The answer {type.Name}";
         var own = _json.Write(answer, type);
-        if (_own.HasConverters)
+        if (_own.NeedsReadBack)
         {
             _json.Verified(own, type);
         }

@@ -26,7 +26,12 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
 
     public override object? ValueOf(RowKey key, Row row, RowFormat format)
     {
-        var value = json.Read(JsonOf(key, row, format), format.Type, key);
+        var stored = JsonOf(key, row, format);
+        var value = json.Read(stored, format.Type, key);
+        if (RulesOf(format).Own.HasSortedTexts)
+        {
+            StoredComparers.RequireAllItems(key, stored, json.Write(value, format.Type));
+        }
         if (value is OpenRecord record)
         {
             record.Unknown ??= OpenRecord.NoUnknown;
@@ -75,8 +80,9 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
     /// <param name="what">Names the value in an error.</param>
     /// <param name="format">The own format.</param>
     /// <param name="own">The JSON of the value, with its unknown properties.</param>
+    /// <param name="source">JSON in the written format that is known to be upgraded to that; null for none.</param>
     /// <exception cref="StateFormatException">The value breaks its type, or a member could not read it.</exception>
-    public Row Write(object what, RowFormat format, byte[] own)
+    public Row Write(object what, RowFormat format, byte[] own, byte[]? source = null)
     {
         var rules = RulesOf(format);
         var isComplete = rules.IsComplete(own);
@@ -84,15 +90,17 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         {
             throw new StateFormatException($"{what} cannot be stored, because {mismatch}.");
         }
-        if (rules.Own.HasConverters)
+        if (rules.Own.NeedsReadBack)
         {
             json.Verified(own, format.Type);
         }
-        var written = isComplete && rules.Written == format.Version ? own : Downgraded(what, format, own);
+        var written = isComplete && rules.Written == format.Version ? own : Downgraded(what, format, own, source);
         foreach (var (version, layout) in rules.OtherReaders)
         {
-            var read = rules.Upgrade(RowText.Parse(written), rules.Written, format.Upgrades[..version]);
-            if (layout.FirstMismatchIn(RowText.BytesOf(read)) is { } unreadable)
+            var read = version == rules.Written
+                ? written
+                : RowText.BytesOf(rules.Upgrade(RowText.Parse(written), rules.Written, format.Upgrades[..version]));
+            if (layout.FirstMismatchIn(read) is { } unreadable)
             {
                 throw new StateFormatException(
                     $"{what} cannot be stored yet, because {unreadable} in a version that a member still runs. It can "
@@ -112,7 +120,7 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
                 + $"{RowUpgrade.ConverterOf(mismatch.Place.Path)}.",
         });
 
-    private byte[] Downgraded(object what, RowFormat format, byte[] own)
+    private byte[] Downgraded(object what, RowFormat format, byte[] own, byte[]? source)
     {
         var rules = RulesOf(format);
         if (rules.Written == format.Version)
@@ -122,7 +130,17 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         try
         {
             var older = RowText.BytesOf(rules.Downgrade(RowText.Parse(own), format, rules.Written));
-            var again = RowText.BytesOf(rules.Upgrade(RowText.Parse(older), rules.Written, format.Upgrades));
+            if (older.AsSpan().SequenceEqual(source))
+            {
+                return older;
+            }
+            // The comparison below checks the way back, so the upgrades need not do that again.
+            var again = RowText.BytesOf(
+                rules.Upgrade(RowText.Parse(older), rules.Written, format.Upgrades, newSince: format.Version));
+            if (again.AsSpan().SequenceEqual(own))
+            {
+                return older;
+            }
             // An upgrade can spell a time or a number otherwise than the type does.
             var spelled = RowText.Parse(json.Write(json.Read(again, format.Type), format.Type));
             var expected = rules.Downgrade(RowText.Parse(own), format, format.Version);

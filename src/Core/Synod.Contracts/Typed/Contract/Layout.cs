@@ -69,28 +69,34 @@ internal sealed class Layout
 
     private Layout? Outer { get; }
 
+    private bool HasParts => Content.IsObject || Content.Item is not null;
+
     /// <param name="json">A value.</param>
     /// <param name="allowsUnknown">Whether open objects may have further properties.</param>
     /// <returns>Null if the value fits.</returns>
     public Mismatch? FirstMismatchIn(ReadOnlySpan<byte> json, bool allowsUnknown = true) =>
         new LayoutCheck(json, allowsUnknown).Check(this);
 
-    /// <summary>Gives absent properties their defaults, and drops the results of calculations.</summary>
+    /// <summary>
+    /// Gives absent properties their defaults, and drops the results of calculations. It moves a discriminator to the
+    /// start of its object, where the serializer needs it.
+    /// </summary>
     public void Complete(JsonNode? value)
     {
-        foreach (var (layout, members, _) in ObjectsIn(value))
+        var layout = Content;
+        if (layout.Item is { } item && value is not null)
         {
-            foreach (var name in layout.Calculations)
+            RowPath.Find(value, RowPath.Root + RowPath.Items).ForEach(item.Complete);
+        }
+        else if (value is JsonObject members && layout.IsObject && layout.SubtypeOf(members) is { } subtype)
+        {
+            if (layout.Discriminator is { } discriminator && members.IndexOf(discriminator) > 0)
             {
-                members.Remove(name);
+                var name = members[discriminator];
+                members.Remove(discriminator);
+                members.Insert(0, discriminator, name);
             }
-            foreach (var property in layout.Properties)
-            {
-                if (property.Shape.Default is { } json && !members.ContainsKey(property.Name))
-                {
-                    members.Add(property.Name, JsonNode.Parse(json));
-                }
-            }
+            subtype.CompleteProperties(members);
         }
     }
 
@@ -122,7 +128,28 @@ internal sealed class Layout
 
     public Layout? SubtypeNamed(string name) => Array.Find(Subtypes, subtype => subtype.Name == name)?.Content;
 
-    public bool Has(string property) => Array.Exists(Properties, each => each.Name == property);
+    public bool Has(string property) => PropertyNamed(property) is not null;
+
+    public Layout? PropertyNamed(string name) => Array.Find(Properties, each => each.Name == name);
+
+    private void CompleteProperties(JsonObject members)
+    {
+        foreach (var name in Calculations)
+        {
+            members.Remove(name);
+        }
+        foreach (var property in Properties)
+        {
+            if (property.Shape.Default is { } json && !members.ContainsKey(property.Name))
+            {
+                members.Add(property.Name, JsonNode.Parse(json));
+            }
+            if (property.HasParts)
+            {
+                property.Complete(members[property.Name]);
+            }
+        }
+    }
 }
 
 /// <summary>An object in a value.</summary>

@@ -9,6 +9,7 @@ internal static class LostValue
     public static string? Between(JsonNode? before, JsonNode? after, string path = RowPath.Root) =>
         (before, after) switch
         {
+            _ when JsonNode.DeepEquals(before, after) => null,
             // A null may be absent, because a cluster that imports an older format can lack its defaults.
             (JsonObject one, JsonObject other) => FirstOf(one.Select(each =>
                 each.Value is null || other.ContainsKey(each.Key)
@@ -16,7 +17,7 @@ internal static class LostValue
                     : $"{RowPath.Shown($"{path}.{each.Key}")} does not come back")),
             (JsonArray one, JsonArray other) when one.Count == other.Count =>
                 FirstOf(one.Zip(other, (item, same) => Between(item, same, path + RowPath.Items))),
-            _ when JsonNode.DeepEquals(before, after) || IsSameTime(before, after) => null,
+            _ when IsSameTime(before, after) => null,
             _ => $"{RowPath.Shown(path)} is {RowText.Shown(before)}, and comes back as {RowText.Shown(after)}",
         };
 

@@ -44,7 +44,8 @@ internal static class PlainData
             }
         }
         return FieldWithoutProperty(contract) is { } field
-            ? $"{type.Name}.{StateJson.NameOf(field)} would not be stored. Make it a public automatic property."
+            ? $"{type.Name}.{StateJson.NameOf(field)} would not be stored. Make it a public automatic property without "
+                + "[JsonIgnore]."
             : null;
     }
 
@@ -85,7 +86,8 @@ internal static class PlainData
     {
         if (property.AttributeProvider is not PropertyInfo declared)
         {
-            return "is a field. Make it an automatic property.";
+            // The generator does not describe each ignored member. If it has data, the check of the fields finds it.
+            return property is { Get: null, Set: null } ? null : "is a field. Make it an automatic property.";
         }
         var hasOwnSetter = declared.SetMethod is { IsAbstract: false } setter && !IsGenerated(setter);
         var isFilled = declared.SetMethod is { IsAbstract: false } || property.AssociatedParameter is not null;
@@ -110,12 +112,13 @@ internal static class PlainData
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = StateJson.TrimmedMembers)]
     private static FieldInfo? FieldWithoutProperty(JsonTypeInfo contract)
     {
-        var stored = contract.Properties.Where(IsAutomatic).Select(SourceNameOf).ToList();
+        var stored = contract.Properties.Where(IsAutomatic).Select(static each => (PropertyInfo)each.AttributeProvider!)
+            .ToList();
         for (var type = WithFields(contract.Type); type is not null && type != typeof(OpenRecord); type = type.BaseType)
         {
             foreach (var field in type.GetFields(StateJson.DeclaredFields))
             {
-                if (!stored.Exists(name => field.Name == $"<{name}>k__BackingField"))
+                if (!stored.Exists(property => Stores(property, field)))
                 {
                     return field;
                 }
@@ -123,6 +126,11 @@ internal static class PlainData
         }
         return null;
     }
+
+    /// <summary>A property that hides another one with <c>new</c> does not store that one. An override does.</summary>
+    private static bool Stores(PropertyInfo property, FieldInfo field) =>
+        field.Name == $"<{property.Name}>k__BackingField"
+        && field.DeclaringType!.IsAssignableTo(property.GetMethod!.GetBaseDefinition().DeclaringType);
 
     /// <summary>The same type. Trimming keeps the fields of open records only if code asks one for its type.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The JSON context keeps the type.")]

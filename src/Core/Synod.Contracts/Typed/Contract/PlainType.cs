@@ -20,7 +20,6 @@ internal sealed class PlainType
         Values = [.. _values];
         Layout = new Layout(Values);
         Checksum = Crc32C.Of(ShapeJson.RowOf(Values).Json);
-        HasConverters = _values.Exists(static value => value.Kind == ValueShape.Converted);
     }
 
     /// <summary>Its stored places. A part that is no plain data is one place, like a part with a converter.</summary>
@@ -30,7 +29,11 @@ internal sealed class PlainType
 
     public uint Checksum { get; }
 
-    public bool HasConverters { get; }
+    /// <summary>Whether a value could be lost on its way through JSON, so that each write must read it back.</summary>
+    public bool NeedsReadBack { get; private set; }
+
+    /// <summary>Whether it has texts in the order of a culture, which can differ between two instances.</summary>
+    public bool HasSortedTexts { get; private set; }
 
     public List<Type> Enums { get; } = [];
 
@@ -51,6 +54,8 @@ internal sealed class PlainType
             Problems.Add(problem);
             isOpaque = true;
         }
+        NeedsReadBack |= isOpaque || !ExactValues.IsExact(contract!);
+        HasSortedTexts |= !isOpaque && StoredComparers.SortsTexts(contract!);
         var shape = isOpaque ? new(place.Path, ValueShape.Converted) : Describe(place, contract!);
         var index = _values.Count;
         _values.Add(shape with

@@ -19,6 +19,7 @@ internal sealed class DeclaredIndex
         (Format, _names, _json) = (format, properties, json);
         Properties = Array.ConvertAll(properties, name => IndexedProperty.Of(format, name, json));
         Definition = new(format.Table, kind, Array.ConvertAll(Properties, static property => property.Column));
+        CanChangeInPlace = Array.Exists(Properties, static property => property.CanChangeInPlace);
         if (kind == IndexKind.Expiry && (Properties[0].Type != typeof(DateTimeOffset)
             || Definition.Columns[0].Absent != IndexValue.Null))
         {
@@ -34,6 +35,9 @@ internal sealed class DeclaredIndex
     public IndexedProperty[] Properties { get; }
 
     public IndexDefinition Definition { get; }
+
+    /// <inheritdoc cref="IndexedProperty.CanChangeInPlace"/>
+    public bool CanChangeInPlace { get; }
 
     public string Title => $"the index of {Format.Name} on {Definition.Properties}";
 
@@ -65,14 +69,15 @@ internal sealed class DeclaredIndex
     public IEnumerable<string> MisfitsIn(Rows rows)
     {
         var table = rows.Of(Format.Table);
-        if (ExistsIn(rows) && table.UpgradesMax <= Format.Version && IsUnchangedSince(table.UpgradesMin)
-            && !HasOtherShapes(rows))
+        if (!MayHaveMisfitsIn(rows))
         {
             _checked = null; // It would keep old rows in memory.
             return [];
         }
         var (known, misfits) = _checked ?? new(RowTree.Empty, RowTree.Empty);
-        foreach (var (key, row) in table.Except(known).Where(entry => !Fits(entry.Key, entry.Row, rows)))
+        var trustsOwnFormat = _json.HasContract && ExistsIn(rows);
+        var doubtful = table.Except(known).Where(entry => !trustsOwnFormat || entry.Row.Upgrades != Format.Version);
+        foreach (var (key, row) in doubtful.Where(entry => !Fits(entry.Key, entry.Row, rows)))
         {
             misfits = misfits.With(key, row);
         }
@@ -85,6 +90,13 @@ internal sealed class DeclaredIndex
 
         bool IsPresent((string Key, Row Row) entry) => ReferenceEquals(table.Find(entry.Key), entry.Row);
     }
+
+    /// <summary>Whether <see cref="MisfitsIn"/> must read rows.</summary>
+    public bool MayHaveMisfitsIn(Rows rows) => !ExistsIn(rows) || rows.Of(Format.Table).UpgradesMax > Format.Version
+        || !IsUnchangedSince(rows.Of(Format.Table).UpgradesMin) || HasOtherShapes(rows);
+
+    /// <summary>Takes the result of a caller that has read all rows of the table anyway.</summary>
+    public void KeepMisfits(RowTree table, RowTree misfits) => _checked = new(table, misfits);
 
     /// <summary>Whether a misfit fits after this version has written it again.</summary>
     public bool CanRewriteIn(Rows rows) => _json.HasContract

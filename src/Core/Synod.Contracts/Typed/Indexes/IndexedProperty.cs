@@ -13,6 +13,12 @@ internal abstract class IndexedProperty(RowFormat format, string name, StateJson
 
     public abstract IndexColumn Column { get; }
 
+    /// <summary>Whether a command can give it another value without an assignment to the table.</summary>
+    public virtual bool CanChangeInPlace => true;
+
+    /// <summary>Gets its value in a row, or a new object each time if only the JSON can show a change.</summary>
+    public virtual Func<object, object?> Getter => static _ => new();
+
     protected bool IsTime => Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
 
     /// <exception cref="StateFormatException">The property cannot be indexed.</exception>

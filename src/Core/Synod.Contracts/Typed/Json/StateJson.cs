@@ -14,7 +14,7 @@ internal sealed partial class StateJson
     public const BindingFlags DeclaredFields =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    public const string TrimmedMembers = "It only looks for mistakes, and finds them in every run without trimming.";
+    public const string TrimmedMembers = "A field in use stays, and KeepFields.targets keeps it visible.";
 
     private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_known = [];
     private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_knownWithContract = [];
@@ -33,18 +33,20 @@ internal sealed partial class StateJson
         {
             TypeInfoResolver = hasContract
                 ? types.WithAddedModifier(PlainData.Adjust).WithAddedModifier(Guard)
+                    .WithAddedModifier(ExactValues.Adjust)
                 : types.WithAddedModifier(Guard).WithAddedModifier(PropertyModel.AdjustSetters)
                     .WithAddedModifier(Calculation.OmitFailures),
             // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,
-            Converters = { new ExactText() },
+            Converters = { new ExactValues.Text() },
         };
         if (hasContract)
         {
             Commands = new(Options, types);
             Options.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
             Options.PropertyNameCaseInsensitive = false;
+            ExactValues.AddTo(Options);
             Options.MakeReadOnly();
         }
         Stored = new StoredJson(this, context, Options);
@@ -142,8 +144,15 @@ internal sealed partial class StateJson
             return json;
         }
         var (written, read) = (JsonNode.Parse(json), JsonNode.Parse(again));
-        return JsonNode.DeepEquals(written, read) ? json : throw RoundTrip.Refusal(ContractOf(type), written, read);
+        // A set can list its items in another order.
+        return JsonNode.DeepEquals(written, read) || CanonicalOf(json, type).SequenceEqual(CanonicalOf(again, type))
+            ? json
+            : throw RoundTrip.Refusal(ContractOf(type), written, read);
     }
+
+    /// <inheritdoc cref="CanonicalJson"/>
+    public byte[] CanonicalOf(byte[] json, Type type) =>
+        CanonicalJson.Of(json, HasContract ? PlainTypeOf(type).Layout : null);
 
     public static string SourceNameOf(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(SourceNameOf))}>"
@@ -171,7 +180,7 @@ internal sealed partial class StateJson
             own?.Invoke(value);
             if (contract.Kind != JsonTypeInfoKind.Object)
             {
-                RefuseComparer(value);
+                StoredComparers.RefuseOwn(value);
                 RefuseFieldsOfCollection(value.GetType());
             }
             else if (value.GetType() != type)
@@ -220,51 +229,7 @@ internal sealed partial class StateJson
         }
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmedMembers)]
-    private static void RefuseComparer(object collection)
-    {
-        var type = collection.GetType();
-        var comparer = (type.GetProperty("Comparer") ?? type.GetProperty("KeyComparer"))?.GetValue(collection);
-        if (comparer is StringComparer
-            ? comparer != StringComparer.Ordinal
-            : comparer is not null && (!IsOfRuntime(comparer.GetType()) || IsFunction(comparer.GetType())))
-        {
-            throw new StateFormatException(
-                $"The comparer of a {type.Name} would not be stored. Normalize the keys instead.");
-        }
-    }
-
-    private static bool IsFunction(Type comparer) =>
-        comparer.Name is "ComparisonComparer`1" or "DelegateEqualityComparer`1";
-
     public static bool IsOfRuntime(Type type) => type.IsArray || type.Namespace?.Split('.')[0] == nameof(System);
-
-    /// <summary>The usual converter writes U+FFFD for half a surrogate pair, so different keys become equal.</summary>
-    private sealed class ExactText : JsonConverter<string>
-    {
-        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.GetString();
-
-        public override string ReadAsPropertyName(
-            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()!;
-
-        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
-            writer.WriteStringValue(Checked(value));
-
-        public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
-            JsonMetadataServices.StringConverter.WriteAsPropertyName(writer, Checked(value), options);
-
-        private static string Checked(string text)
-        {
-            for (var rest = text.AsSpan(); rest.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var at;)
-            {
-                rest = char.IsSurrogatePair(rest[at], at + 1 < rest.Length ? rest[at + 1] : default)
-                    ? rest[(at + 2)..]
-                    : throw new JsonException("A text has half a surrogate pair.");
-            }
-            return text;
-        }
-    }
 
     [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
     [JsonSerializable(typeof(bool))]

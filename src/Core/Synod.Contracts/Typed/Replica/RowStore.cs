@@ -4,7 +4,8 @@ namespace Synod.Contracts.Typed;
 
 /// <summary>
 /// The replica of a typed state: it commits the transactions whose rows have not changed. It runs no code of the
-/// application. Its limits are constants, because replicas with different limits would diverge.
+/// application. Its limits are constants or come with the transaction, because replicas with different limits would
+/// diverge.
 /// </summary>
 internal sealed class RowStore
 {
@@ -16,6 +17,9 @@ internal sealed class RowStore
 
     /// <summary>The same with an index on an inner property, for which 0.4.0 would derive other entries.</summary>
     public const byte InnerIndexFormat = 3;
+
+    /// <summary>The version of transactions and snapshots with an <see cref="IdTable"/>.</summary>
+    public const byte IdFormat = 4;
 
     /// <summary>The bytes of remembered answers, each with <see cref="AnswerOverheadBytes"/>.</summary>
     public const int AnswersBytesMax = 32 << 20;
@@ -43,8 +47,8 @@ internal sealed class RowStore
 
     public PreparedIndexes Prepared { get; } = new();
 
-    public ulong Sum =>
-        _rowsSum + SplitMix64.Mix(Rows.Revision + SplitMix64.Mix(_priority.Writer + _priority.Conflicts));
+    public ulong Sum => _rowsSum + (Rows.Ids?.Sum ?? 0)
+        + SplitMix64.Mix(Rows.Revision + SplitMix64.Mix(_priority.Writer + _priority.Conflicts));
 
     public static ISnapshotBuilder Build(Func<RowStore, IStateMachine> finish) => new Builder(finish);
 
@@ -53,6 +57,7 @@ internal sealed class RowStore
     {
         IndexFormat => 6,
         InnerIndexFormat => 8,
+        IdFormat => 9,
         _ => null,
     };
 
@@ -100,8 +105,16 @@ internal sealed class RowStore
         {
             return false;
         }
+        var answersBytesMax = (long)AnswersBytesMax;
+        if (next.Ids is { Added.Count: > 0 } ids)
+        {
+            var tick = IdClock.TickOf(rows);
+            rows = rows with { Ids = rows.Ids ?? IdsOfAnswers(tick) };
+            ids.ApplyTo(rows.Ids, tick);
+            answersBytesMax = ids.Rules.AnswersBytesMax;
+        }
         changes.ForEach(Count);
-        while (_answersBytes > AnswersBytesMax)
+        while (_answersBytes > answersBytesMax)
         {
             var oldest = _answers.Min.Key;
             Count(new(oldest, rows.Find(oldest), null));
@@ -111,6 +124,17 @@ internal sealed class RowStore
         Rows = rows;
         log.Appended?.Invoke();
         return true;
+    }
+
+    /// <summary>Otherwise the answers from before the gate would still be forgotten by their volume.</summary>
+    private IdTable IdsOfAnswers(int tick)
+    {
+        var ids = new IdTable();
+        foreach (var (_, key) in _answers)
+        {
+            ids.Add(IdChanges.IdOfAnswer(key.Key, Rows.Find(key)!, tick));
+        }
+        return ids;
     }
 
     private void Count(StoredChange change)
@@ -136,13 +160,19 @@ internal sealed class RowStore
         }
     }
 
-    /// <summary>The first record has the revision and the priority. Each further one is a row.</summary>
+    /// <summary>
+    /// The first record has the revision and the priority. Each further one is a row. The request ids come last, in
+    /// rows of <see cref="RowKey.Ids"/>.
+    /// </summary>
     private sealed class Cursor(Rows rows, (ulong Writer, uint Conflicts) priority) : ISnapshotCursor
     {
         /// <summary>Tells these snapshots from those of another state machine with the same name.</summary>
         public const ulong Mark = 0x5357_4F52_4550_5954;
 
-        private readonly IEnumerator<(RowKey Key, Row Row)> _rest = rows.All().GetEnumerator();
+        private const int IdsPerRecord = 256;
+
+        private readonly IEnumerator<(RowKey Key, Row Row)> _rest =
+            rows.All().Concat((rows.Ids?.Copy() ?? []).Chunk(IdsPerRecord).Select(RecordOf)).GetEnumerator();
 
         public long Written { get; private set; }
 
@@ -173,6 +203,13 @@ internal sealed class RowStore
         }
 
         public void Close() => _rest.Dispose();
+
+        private static (RowKey, Row) RecordOf(RememberedId[] ids)
+        {
+            var into = new ByteWriter();
+            Array.ForEach(ids, id => id.Write(into));
+            return (new(RowKey.Ids, ""), new(into.Span.ToArray(), 0));
+        }
     }
 
     private sealed class Builder(Func<RowStore, IStateMachine> finish) : ISnapshotBuilder
@@ -201,6 +238,14 @@ internal sealed class RowStore
             for (; !reader.IsAtEnd; Taken++)
             {
                 var (key, row) = (RowKey.Read(ref reader), Row.Read(ref reader) with { Stamp = reader.U64() });
+                if (key.Table == RowKey.Ids)
+                {
+                    if (!TryAddIds(row.Json))
+                    {
+                        return "a record ends inside a request id";
+                    }
+                    continue;
+                }
                 if (!reader.IsBad && _last?.CompareTo(key) >= 0)
                 {
                     return "its rows are out of order";
@@ -224,7 +269,24 @@ internal sealed class RowStore
                 _store.Rows = _store.Rows.WithIndex(definition, exists: true);
                 _store.SeenFormat = Math.Max(_store.SeenFormat, IndexDefinition.FormatOf(definition));
             }
+            if (_store.Rows.Ids is not null)
+            {
+                _store.SeenFormat = IdFormat;
+            }
             return Taken > 0 ? finish(_store) : null;
+        }
+
+        private bool TryAddIds(byte[] record)
+        {
+            var ids = _store.Rows.Ids ?? new IdTable();
+            _store.Rows = _store.Rows with { Ids = ids };
+            var reader = new ByteReader(record);
+            do
+            {
+                ids.Add(RememberedId.Read(ref reader));
+            }
+            while (!reader.IsAtEnd);
+            return !reader.IsBad;
         }
 
         private void EndTable()

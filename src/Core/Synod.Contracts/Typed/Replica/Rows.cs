@@ -37,6 +37,15 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
     /// <summary>The time that each voter has reported for the expiry of rows.</summary>
     public const string Clocks = "$clocks";
 
+    /// <summary>The <see cref="IdClock"/>.</summary>
+    public const string Ticks = "$ticks";
+
+    /// <summary>The rows of the <see cref="Fence"/>.</summary>
+    public const string Fences = "$fences";
+
+    /// <summary>Names the <see cref="IdTable"/> in snapshots and metrics. It has no rows.</summary>
+    public const string Ids = "$ids";
+
     /// <summary>It throws at half a surrogate pair. Otherwise two keys could have the same bytes.</summary>
     private static readonly UTF8Encoding s_text = new(false, throwOnInvalidBytes: true);
 
@@ -95,6 +104,9 @@ internal sealed record Rows(ImmutableSortedDictionary<string, StoredTable> Table
     public static Rows Empty { get; } =
         new(ImmutableSortedDictionary.Create<string, StoredTable>(StringComparer.Ordinal), 0, 0);
 
+    /// <summary>Null until the first id of format 9. It is the only part that later transactions change.</summary>
+    public IdTable? Ids { get; init; }
+
     public bool HasIndexes => Tables.ContainsKey(RowKey.Indexes);
 
     public StoredTable TableOf(string table) => Tables.GetValueOrDefault(table, StoredTable.Empty);
@@ -118,9 +130,11 @@ internal sealed record Rows(ImmutableSortedDictionary<string, StoredTable> Table
         return key.Table == RowKey.Indexes ? rows.WithIndex(Find(key), false).WithIndex(row, true, prepared) : rows;
     }
 
-    public Rows With(string name, StoredTable table) => new(
-        table.IsEmpty ? Tables.Remove(name) : Tables.SetItem(name, table), Revision,
-        new RowKey(name, "").IsOfApplication ? Bytes + table.Bytes - TableOf(name).Bytes : Bytes);
+    public Rows With(string name, StoredTable table) => this with
+    {
+        Tables = table.IsEmpty ? Tables.Remove(name) : Tables.SetItem(name, table),
+        Bytes = new RowKey(name, "").IsOfApplication ? Bytes + table.Bytes - TableOf(name).Bytes : Bytes,
+    };
 
     /// <summary>Builds or drops the index that a row of <see cref="RowKey.Indexes"/> defines.</summary>
     public Rows WithIndex(Row? definition, bool exists, PreparedIndexes? prepared = null) => definition is not null

@@ -24,9 +24,12 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
     /// </summary>
     public List<(RowKey Key, Row? Row)> Writes { get; } = [];
 
+    /// <summary>Null without a request id, and before the gate of format 9.</summary>
+    public IdChanges? Ids { get; set; }
+
     /// <summary>A transaction has the first format unless the release 0.2.0 would apply it differently.</summary>
-    public byte Format => Writes.Exists(IsOfIndex)
-        ? Writes.Where(IsOfIndex).Max(static write => IndexDefinition.FormatOf(write.Row))
+    public byte Format => Ids is not null ? RowStore.IdFormat
+        : Writes.Exists(IsOfIndex) ? Writes.Where(IsOfIndex).Max(static write => IndexDefinition.FormatOf(write.Row))
         : Spans.Count > 0 ? RowStore.IndexFormat : RowStore.FirstFormat;
 
     /// <exception cref="FormatException">Skipping them would lose a change, so the replica stops.</exception>
@@ -47,12 +50,14 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
         {
             read.Spans.Add((RowSpan.Read(ref reader), new(unchecked((int)reader.U32()), reader.U64())));
         }
+        read.Ids = format >= RowStore.IdFormat ? IdChanges.Read(ref reader) : null;
         return format == read.Format && reader is { IsBad: false, IsAtEnd: true } ? read : throw new FormatException(
             "the log has a command of another kind of state machine; register the typed one under a new name");
     }
 
     /// <summary>Whether the commands would read the same in these rows.</summary>
-    public bool HoldsIn(Rows rows) => (Revision ?? rows.Revision) == rows.Revision && ChangedTableIn(rows) is null;
+    public bool HoldsIn(Rows rows) => (Revision ?? rows.Revision) == rows.Revision && ChangedTableIn(rows) is null
+        && (Ids?.HoldsIn(rows) ?? !MayMissIdIn(rows));
 
     /// <summary>A table in which a row or range that the commands have read has changed; null if none has.</summary>
     public string? ChangedTableIn(Rows rows) =>
@@ -93,8 +98,13 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
                 into.U64(summary.Newest);
             }
         }
+        Ids?.Write(into);
         return into.Span.ToArray();
     }
+
+    /// <summary>A writer that has not seen the gate open looks only for the answer, which may be dropped.</summary>
+    private bool MayMissIdIn(Rows rows) =>
+        rows.Ids is not null && Reads.Keys.Any(static key => key.Table == RowKey.Answers);
 
     private static bool IsOfIndex((RowKey Key, Row? Row) write) => write.Key.Table == RowKey.Indexes;
 }

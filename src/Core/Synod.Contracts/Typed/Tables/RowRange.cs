@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Synod.Contracts.Typed;
@@ -9,7 +8,7 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 [SuppressMessage("Naming", "CA1710", Justification = "It is a part of a table, and cannot be created alone.")]
-public sealed class RowRange<T> : IReadOnlyCollection<KeyValuePair<string, T>>
+public sealed class RowRange<T> : RowSequence<KeyValuePair<string, T>>
     where T : notnull
 {
     private readonly UnitOfWork _work;
@@ -20,13 +19,13 @@ public sealed class RowRange<T> : IReadOnlyCollection<KeyValuePair<string, T>>
         (_work, Format, Span, Index, _isDescending) = (work, format, span, index, isDescending);
 
     /// <summary>The number of rows. It reads none of them.</summary>
-    public int Count => _work.Scan(Span, Index).SummaryOf(Span.From, Span.To).Count;
+    public override int Count => _work.Scan(Span, Index).SummaryOf(Span.From, Span.To).Count;
 
     /// <summary>The keys of the rows in their table.</summary>
-    public IEnumerable<string> Keys => Entries().Select(static entry => entry.Key);
+    public RowSequence<string> Keys => View(isReversed => Entries(isReversed).Select(static entry => entry.Key));
 
     /// <summary>The values of the rows.</summary>
-    public IEnumerable<T> Values => this.Select(static pair => pair.Value);
+    public RowSequence<T> Values => Map(static pair => pair.Value);
 
     internal RowFormat Format { get; }
 
@@ -69,10 +68,9 @@ public sealed class RowRange<T> : IReadOnlyCollection<KeyValuePair<string, T>>
         return new(rows, null);
     }
 
-    /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<string, T>> GetEnumerator()
+    internal override IEnumerable<KeyValuePair<string, T>> Items(bool isReversed)
     {
-        foreach (var (key, row) in Entries())
+        foreach (var (key, row) in Entries(isReversed))
         {
             if (_work.TryGet<T>(new(Span.Table, key), row, Format, out var value))
             {
@@ -81,11 +79,9 @@ public sealed class RowRange<T> : IReadOnlyCollection<KeyValuePair<string, T>>
         }
     }
 
-    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
-
-    private IEnumerable<(string Key, Row Row)> Entries()
+    private IEnumerable<(string Key, Row Row)> Entries(bool isReversed)
     {
-        var entries = _work.Scan(Span, Index).Between(Span.From, Span.To, _isDescending);
+        var entries = _work.Scan(Span, Index).Between(Span.From, Span.To, _isDescending != isReversed);
         return Index is null ? entries : entries.Select(entry => (Index.Definition.KeyOf(entry.Key), entry.Row));
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Synod.Contracts.Typed;
@@ -9,7 +8,7 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 [SuppressMessage("Naming", "CA1710", Justification = "It is a table of a state, and cannot be created alone.")]
-public sealed class Table<T> : IReadOnlyDictionary<string, T>, IDeclaration
+public sealed class Table<T> : RowSequence<KeyValuePair<string, T>>, IReadOnlyDictionary<string, T>, IDeclaration
     where T : notnull
 {
     private readonly UnitOfWork _work;
@@ -18,13 +17,17 @@ public sealed class Table<T> : IReadOnlyDictionary<string, T>, IDeclaration
     internal Table(UnitOfWork work, RowFormat format) => (_work, _format) = (work, format);
 
     /// <inheritdoc/>
-    public int Count => Range(null, null).Count;
+    public override int Count => Range(null, null).Count;
 
-    /// <inheritdoc/>
-    public IEnumerable<string> Keys => Range(null, null).Keys;
+    /// <summary>The keys, in their order.</summary>
+    public RowSequence<string> Keys => Range(null, null).Keys;
 
-    /// <inheritdoc/>
-    public IEnumerable<T> Values => Range(null, null).Values;
+    /// <summary>The values, in the order of their keys.</summary>
+    public RowSequence<T> Values => Range(null, null).Values;
+
+    IEnumerable<string> IReadOnlyDictionary<string, T>.Keys => Keys;
+
+    IEnumerable<T> IReadOnlyDictionary<string, T>.Values => Values;
 
     RowFormat IDeclaration.Format => _format;
 
@@ -97,10 +100,8 @@ public sealed class Table<T> : IReadOnlyDictionary<string, T>, IDeclaration
     /// <param name="property">The <c>nameof</c> that property.</param>
     public TableIndex<T> ExpiryIndex(string property) => new(_work, _format, IndexKind.Expiry, [property]);
 
-    /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<string, T>> GetEnumerator() => Range(null, null).GetEnumerator();
-
-    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    internal override IEnumerable<KeyValuePair<string, T>> Items(bool isReversed) =>
+        Range(null, null).Items(isReversed);
 
     private RowKey KeyOf(string key) => new(_format.Table, key ?? throw new ArgumentNullException(nameof(key)));
 }

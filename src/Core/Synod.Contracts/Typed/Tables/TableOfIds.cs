@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Synod.Contracts.Typed;
@@ -7,7 +6,7 @@ namespace Synod.Contracts.Typed;
 /// <typeparam name="TKey">An integer, a Guid, or a type such as <c>record struct OrderId(long Value)</c>.</typeparam>
 /// <typeparam name="T">The type of the values.</typeparam>
 [SuppressMessage("Naming", "CA1710", Justification = "It is a table of a state, and cannot be created alone.")]
-public sealed class Table<TKey, T> : IReadOnlyDictionary<TKey, T>, IDeclaration
+public sealed class Table<TKey, T> : RowSequence<KeyValuePair<TKey, T>>, IReadOnlyDictionary<TKey, T>, IDeclaration
     where TKey : notnull
     where T : notnull
 {
@@ -23,13 +22,17 @@ public sealed class Table<TKey, T> : IReadOnlyDictionary<TKey, T>, IDeclaration
     public Table<T> ByText { get; }
 
     /// <summary>The number of rows.</summary>
-    public int Count => ByText.Count;
+    public override int Count => ByText.Count;
 
     /// <summary>The keys, in their order.</summary>
-    public IEnumerable<TKey> Keys => ByText.Keys.Select(KeyOf);
+    public RowSequence<TKey> Keys => ByText.Keys.Map(KeyOf);
 
     /// <summary>The values, in the order of their keys.</summary>
-    public IEnumerable<T> Values => ByText.Values;
+    public RowSequence<T> Values => ByText.Values;
+
+    IEnumerable<TKey> IReadOnlyDictionary<TKey, T>.Keys => Keys;
+
+    IEnumerable<T> IReadOnlyDictionary<TKey, T>.Values => Values;
 
     RowFormat IDeclaration.Format => _format;
 
@@ -84,9 +87,6 @@ public sealed class Table<TKey, T> : IReadOnlyDictionary<TKey, T>, IDeclaration
         return (TKey)(Id.IdOf(text) ?? throw Id.Refusal(new(_format.Table, text)));
     }
 
-    /// <summary>Lists the rows in the order of their keys.</summary>
-    public IEnumerator<KeyValuePair<TKey, T>> GetEnumerator() =>
-        ByText.Select(row => KeyValuePair.Create(KeyOf(row.Key), row.Value)).GetEnumerator();
-
-    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    internal override IEnumerable<KeyValuePair<TKey, T>> Items(bool isReversed) =>
+        ByText.Items(isReversed).Select(row => KeyValuePair.Create(KeyOf(row.Key), row.Value));
 }

@@ -29,7 +29,9 @@ internal sealed class TypedId
     {
         _contract = contract;
         _inner = InnerOf(contract);
-        Kind = KindOf(_inner?.PropertyType ?? contract.Type) ?? (!JsonPlace.IsBuiltIn(contract.Converter)
+        var hasConverter = !JsonPlace.IsBuiltIn(contract.Converter)
+            && contract.Converter.GetType().DeclaringType != typeof(ExactValues);
+        Kind = KindOf(_inner?.PropertyType ?? contract.Type) ?? (hasConverter
             ? Converted
             : throw new StateFormatException(
                 $"{contract.Type.Name} cannot be the key of a table. Use a text, an integer, a Guid, or a type with "

@@ -3,7 +3,8 @@ namespace Synod.Contracts.Typed;
 /// <summary>Says what this version has, and draws the consequences from what all members have.</summary>
 /// <param name="members">The members.</param>
 /// <param name="bytesMax">The memory that this member gives the state.</param>
-internal sealed class Registration(UpkeepMembers members, long bytesMax)
+/// <param name="ids">See <see cref="InstanceShape.Ids"/>.</param>
+internal sealed class Registration(UpkeepMembers members, long bytesMax, IdRules? ids = null)
 {
     private const int ShownProblemsMax = 10;
 
@@ -53,7 +54,7 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax)
                 Before = InstanceShape.Of(members.Self, work.Rows)?.Admitted,
             };
         }
-        PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own));
+        PutIfChanged(work, new(RowKey.Instances, members.Self), ShapeJson.RowOf(own with { Ids = ids }));
         foreach (var (member, _) in hasLeft[true])
         {
             work.Put(new(RowKey.Instances, member), null);

@@ -59,8 +59,9 @@ internal static class RowPath
     }
 
     /// <summary>The parts of a value at a pattern. The discriminator is the first property of its object.</summary>
-    public static List<JsonNode> Find(JsonNode value, string pattern) =>
-        StepsOf(pattern).Aggregate<string, List<JsonNode>>(
+    public static List<JsonNode> Find(JsonNode value, string pattern) => pattern == Root
+        ? [value]
+        : StepsOf(pattern).Aggregate<string, List<JsonNode>>(
             [value], static (nodes, step) => [.. nodes.SelectMany(node => Follow(node, step)).OfType<JsonNode>()]);
 
     private static ReadOnlySpan<char> StepAt(string path, int start)

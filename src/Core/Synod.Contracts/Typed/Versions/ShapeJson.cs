@@ -19,6 +19,9 @@ internal sealed record InstanceShape(
     /// <summary>If it is refused, the tables with which its member was last admitted.</summary>
     public TableShape[]? Before { get; init; }
 
+    /// <summary>What its settings say about request ids; null before the gate of format 9.</summary>
+    public IdRules? Ids { get; init; }
+
     /// <summary>The tables that its member uses, or will use again after a rollback.</summary>
     internal TableShape[]? Admitted => IsRefused ? Before : Tables;
 
@@ -36,6 +39,7 @@ internal sealed record InstanceShape(
 [JsonSerializable(typeof(Catalog))]
 [JsonSerializable(typeof(IndexDefinition))]
 [JsonSerializable(typeof(InstanceShape))]
+[JsonSerializable(typeof(KeptRefusal))]
 [JsonSerializable(typeof(TableShape[]))]
 [JsonSerializable(typeof(ValueShape[]))]
 internal sealed partial class ShapeJson : JsonSerializerContext

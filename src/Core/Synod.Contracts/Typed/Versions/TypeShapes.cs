@@ -12,6 +12,9 @@ internal sealed class TypeShapes(JsonSerializerContext context, StateJson json)
     /// <summary>Types that contain each other can have very many paths.</summary>
     public const int PathsMax = 1024;
 
+    public const string Set = "set";
+    public const string SortedSet = "sorted set";
+
     private readonly ConditionalWeakTable<Type, Described> _known = [];
 
     public ValueShape[] Of(Type type) => Describe(type).Values;
@@ -35,8 +38,8 @@ internal sealed class TypeShapes(JsonSerializerContext context, StateJson json)
     public static string? OrderOf(Type? collection) => collection?.Name.Split('`')[0] switch
     {
         null => null,
-        "HashSet" or "ISet" or "IReadOnlySet" or "ImmutableHashSet" or "IImmutableSet" => "set",
-        "SortedSet" or "ImmutableSortedSet" => "sorted set",
+        "HashSet" or "ISet" or "IReadOnlySet" or "ImmutableHashSet" or "IImmutableSet" => Set,
+        "SortedSet" or "ImmutableSortedSet" => SortedSet,
         "Stack" or "ConcurrentStack" or "ImmutableStack" or "IImmutableStack" => "stack",
         _ => OrderOf(collection!.BaseType),
     };

@@ -44,11 +44,27 @@ internal static class Upkeep
     /// </summary>
     public static Step StoreConversions() => new(nameof(StoreConversions), static work =>
     {
-        if (work.Schema.Formats.FirstOrDefault(format => UnconvertedIn(work, format).Any()) is { } first)
+        if (FirstUnconverted(work.Machine, work.Rows) is var (format, _))
         {
-            Rewrite(work, first, UnconvertedIn(work, first).Take(RowsMax));
+            Rewrite(work, format, UnconvertedIn(work.Json, work.Rows, format).Take(RowsMax));
         }
-    });
+    })
+    {
+        HasWork = static (machine, rows) => FirstUnconverted(machine, rows) is not null,
+    };
+
+    /// <summary>The row with which <see cref="StoreConversions"/> begins; null if it is done.</summary>
+    public static (RowFormat Format, string Key)? FirstUnconverted(TypedStateMachine machine, Rows rows)
+    {
+        foreach (var format in machine.Schema.Formats)
+        {
+            if (UnconvertedIn(machine.Json, rows, format).FirstOrDefault() is { } key)
+            {
+                return (format, key);
+            }
+        }
+        return null;
+    }
 
     /// <summary>
     /// Reports the own time when it has passed that of a row, also for an index that this version lacks. It also takes
@@ -82,15 +98,14 @@ internal static class Upkeep
     });
 
     /// <summary>While an upgrade is pending, a write would take its way back, which can lose data on purpose.</summary>
-    private static IEnumerable<string> UnconvertedIn(UnitOfWork work, RowFormat format)
+    private static IEnumerable<string> UnconvertedIn(StateJson json, Rows rows, RowFormat format)
     {
-        if (!work.Json.HasContract || format.Table == RowKey.Answers
-            || format.WrittenVersionIn(work.Rows) < format.Version)
+        if (!json.HasContract || format.Table == RowKey.Answers || format.WrittenVersionIn(rows) < format.Version)
         {
             return [];
         }
         var converted = Array.FindLastIndex(format.Upgrades, static each => RowUpgrade.ShapeOf(each).IsFunction) + 1;
-        return work.Rows.Of(format.Table).OlderThan(converted).Select(static entry => entry.Key)
+        return rows.Of(format.Table).OlderThan(converted).Select(static entry => entry.Key)
             .Where(key => (format.Part ?? key) == key);
     }
 
@@ -113,7 +128,11 @@ internal static class Upkeep
             {
                 return;
             }
-            if (work.TryGet<object>(place, format, out var held))
+            if (work.Json.HasContract)
+            {
+                work.Set(place, value, format); // The object has all of the row, so one conversion is enough.
+            }
+            else if (work.TryGet<object>(place, format, out var held))
             {
                 work.Set(place, held, format);
             }
@@ -127,6 +146,9 @@ internal static class Upkeep
     {
         public string Name => name;
 
+        /// <summary>Answers <see cref="IsDue"/> for a step that is too costly to try.</summary>
+        public Func<TypedStateMachine, Rows, bool>? HasWork { get; init; }
+
         public object? Run(TypedStateMachine machine, UnitOfWork work)
         {
             run(work);
@@ -137,6 +159,10 @@ internal static class Upkeep
         /// <exception cref="StateFormatException">A row cannot be read or written.</exception>
         public bool IsDue(TypedStateMachine machine, Rows rows)
         {
+            if (HasWork is not null)
+            {
+                return HasWork(machine, rows);
+            }
             var work = new UnitOfWork(rows, machine, isReadOnly: false);
             return UnitOfWork.Run(ref work, each => Run(machine, each)).Changes.Count > 0;
         }
