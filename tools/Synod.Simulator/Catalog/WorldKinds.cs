@@ -20,6 +20,7 @@ internal static class WorldKinds
         ApiWorlds.Applications,
         ApiWorlds.Locks,
         ScheduleWorlds.Schedules,
+        TypedWorlds.RequestIds,
         NodeWorlds.WholeNodes,
         NodeWorlds.Discovery,
         NodeWorlds.Breakdowns,
