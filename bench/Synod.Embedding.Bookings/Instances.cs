@@ -15,6 +15,9 @@ internal interface IBookings : IAsyncDisposable
     /// <summary>Gives a seat to a customer, and returns its number of bookings.</summary>
     Task<int> BookAsync(string seat, string customer);
 
+    /// <summary>The same with a new request id, if the system has such ids.</summary>
+    Task<int> BookOnceAsync(string seat, string customer) => BookAsync(seat, customer);
+
     /// <summary>The seats of a customer, with every booking that was done before.</summary>
     Task<List<(string Seat, int Bookings)>> FindAsync(string customer);
 
@@ -26,7 +29,7 @@ internal interface IBookings : IAsyncDisposable
 }
 
 /// <summary>Three processes of this program, controlled through their standard input.</summary>
-internal sealed class Instances(string system, string directory) : IDisposable
+internal sealed class Instances(string system, string directory, string? executable = null) : IDisposable
 {
     public const int Count = 3;
 
@@ -38,21 +41,23 @@ internal sealed class Instances(string system, string directory) : IDisposable
     private readonly List<Process> _processes =
     [
         .. Enumerable.Range(1, Count).Select(number => Process.Start(new ProcessStartInfo(
-            Environment.ProcessPath!, ["instance", system, $"{number}", Path.Combine(directory, $"n{number}")])
+            executable ?? Environment.ProcessPath!,
+            ["instance", system, $"{number}", Path.Combine(directory, $"n{number}")])
         {
             RedirectStandardInput = true, // Its end stops the instance, also if this process is killed.
             RedirectStandardOutput = true,
         })!),
     ];
 
-    public static string[] Loads { get; } = ["different", "hot", "reads"];
+    public static string[] Loads { get; } = ["different", "ids", "hot", "reads"];
 
     public static async Task RunOneAsync(string system, int number, string directory)
     {
         await using IBookings bookings = system switch
         {
             "synod" => await SynodBookings<Hall>.StartAsync(number, directory),
-            "older" => await SynodBookings<OlderHall>.StartAsync(number, directory),
+            "older" => await SynodBookings<OlderHall>.StartAsync(number, directory, isPeer: true),
+            "other" => await SynodBookings<Hall>.StartAsync(number, directory, isPeer: true),
             _ => new PostgresBookings(),
         };
         while (await Console.In.ReadLineAsync() is { } line)
@@ -66,9 +71,12 @@ internal sealed class Instances(string system, string directory) : IDisposable
             var seats = load == "hot" ? HotSeats : IBookings.Seats;
             Console.WriteLine(await Load.RunAsync(
                 () => load == "reads" ? bookings.FindAsync(AnyCustomer())
-                    : bookings.BookAsync(IBookings.SeatOf(Random.Shared.Next(seats)), AnyCustomer()),
+                    : load == "ids" ? bookings.BookOnceAsync(AnySeat(seats), AnyCustomer())
+                    : bookings.BookAsync(AnySeat(seats), AnyCustomer()),
                 Callers, TimeSpan.FromSeconds(int.Parse(seconds, CultureInfo.InvariantCulture))));
         }
+
+        static string AnySeat(int seats) => IBookings.SeatOf(Random.Shared.Next(seats));
 
         static string AnyCustomer() => IBookings.CustomerOf(Random.Shared.Next(IBookings.Seats));
     }

@@ -1,9 +1,11 @@
 // Three instances of an application book seats, with typed state and with PostgreSQL. The systems take turns.
 //
-//     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- DIRECTORY ROUNDS SECONDS [POSTGRESQL-BIN]
+//     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- DIRECTORY ROUNDS SECONDS [PEER]
 //     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- ranges DIRECTORY
+//     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- commands|lookups|conversion
 //
-// Without PostgreSQL, the other system is "older": the same state without the contract.
+// PEER is the folder with the programs of PostgreSQL, or the executable of another build of this program.
+// Without it, the other system is "older": the same state without the contract.
 // The directory must be on a real disk. On Debian 12, the programs of PostgreSQL are in /usr/lib/postgresql/15/bin.
 using System.Globalization;
 using Synod.Embedding.Bookings;
@@ -14,9 +16,19 @@ if (args is ["instance", var system, var number, var own])
     await Instances.RunOneAsync(system, int.Parse(number, CultureInfo.InvariantCulture), own);
     return 0;
 }
+if (args is ["commands"])
+{
+    BatchWork.MeasureCommands();
+    return 0;
+}
+if (args is ["lookups"] or ["conversion"])
+{
+    await (args[0] == "lookups" ? BatchWork.MeasureLookupsAsync() : BatchWork.MeasureConversionAsync());
+    return 0;
+}
 if (args is not (["ranges", _] or [_, _, _] or [_, _, _, _]))
 {
-    Console.Error.WriteLine("usage: DIRECTORY ROUNDS SECONDS [POSTGRESQL-BIN], or: ranges DIRECTORY");
+    Console.Error.WriteLine("usage: DIRECTORY ROUNDS SECONDS [PEER], ranges DIRECTORY, commands, lookups, conversion");
     return 2;
 }
 
@@ -35,15 +47,17 @@ async Task CompareAsync()
 {
     var rounds = int.Parse(args[1], CultureInfo.InvariantCulture);
     var seconds = int.Parse(args[2], CultureInfo.InvariantCulture);
-    await using var servers =
-        args is [_, _, _, var bin] ? new PostgresServers(bin, Path.Combine(directory.FullName, "postgres")) : null;
+    var otherBuild = args is [_, _, _, var path] && File.Exists(path) ? path : null;
+    await using var servers = otherBuild is null && args is [_, _, _, var bin]
+        ? new PostgresServers(bin, Path.Combine(directory.FullName, "postgres"))
+        : null;
     if (servers is not null)
     {
         await servers.StartAsync();
     }
-    var name = servers is null ? "older" : "postgres";
+    var name = otherBuild is not null ? "other" : servers is null ? "older" : "postgres";
     using var synod = new Instances("synod", directory.FullName);
-    using var peer = new Instances(name, Path.Combine(directory.FullName, "peer"));
+    using var peer = new Instances(name, Path.Combine(directory.FullName, "peer"), otherBuild);
     await Task.WhenAll(synod.FillAsync(), peer.FillAsync());
     Console.WriteLine("medians: requests per second, p50 and p99 in ms at the slowest instance, processor time each");
     foreach (var load in Instances.Loads)

@@ -11,17 +11,17 @@ internal sealed class SynodBookings<T>(SynodNode node) : IBookings
 {
     private const int RowsPerFill = 1000;
 
-    private static readonly int s_firstPort = typeof(T) == typeof(Hall) ? 24900 : 24905;
-
     private readonly Replicated<T> _hall = node.StateMachine<T>("hall");
 
-    public static async Task<SynodBookings<T>> StartAsync(int number, string directory, int members = Instances.Count)
+    public static async Task<SynodBookings<T>> StartAsync(
+        int number, string directory, int members = Instances.Count, bool isPeer = false)
     {
+        var firstPort = isPeer ? 24905 : 24900;
         var options = new SynodNodeOptions { Name = $"n{number}", DataDirectory = directory };
         options.RequestTimeout = TimeSpan.FromSeconds(30); // As in Npgsql.
         for (var member = 1; member <= members; member++)
         {
-            options.Members[$"n{member}"] = $"http://127.0.0.1:{s_firstPort + member}";
+            options.Members[$"n{member}"] = $"http://127.0.0.1:{firstPort + member}";
         }
         return new(await SynodNode.StartAsync(options.AddStateMachine<T>("hall")));
     }
@@ -67,6 +67,9 @@ internal sealed class SynodBookings<T>(SynodNode node) : IBookings
     public Task FillAsync() => FillAsync("seats", IBookings.Seats);
 
     public Task<int> BookAsync(string seat, string customer) => _hall.ExecuteAsync(new Book(seat, customer));
+
+    public Task<int> BookOnceAsync(string seat, string customer) =>
+        _hall.ExecuteAsync(new Book(seat, customer), requestId: $"{Random.Shared.NextInt64():x16}");
 
     public Task<List<(string Seat, int Bookings)>> FindAsync(string customer) =>
         _hall.ReadAsync(hall => hall.Find(customer));
