@@ -60,6 +60,30 @@ public sealed class DevDirectoryTests : IDisposable
         Assert.True(Directory.Exists(foreign));
     }
 
+    [Theory]
+    [InlineData("cluster.json", 0)]
+    [InlineData("n1/thesis.txt", 0)]
+    [InlineData("n4/thesis.txt", 3)]
+    public void No_order_of_starts_deletes_a_file_of_the_user(string name, int earlierNodes)
+    {
+        if (earlierNodes > 0)
+        {
+            DevDirectory.Open(Options(earlierNodes)).Dispose();
+        }
+        const string Text = """{"name":"mine"}""";
+        var foreign = new FileInfo(Path.Combine(_path, name));
+        foreign.Directory!.Create();
+        File.WriteAllText(foreign.FullName, Text);
+
+        var fresh = Options(5) with { Fresh = true };
+        foreach (var options in new[] { Options(3), fresh, fresh })
+        {
+            Assert.True(Record.Exception(() => DevDirectory.Open(options).Dispose()) is null or UserErrorException);
+        }
+
+        Assert.Equal(Text, File.ReadAllText(foreign.FullName));
+    }
+
     [Fact]
     public void Only_the_owner_can_read_data_and_logs()
     {

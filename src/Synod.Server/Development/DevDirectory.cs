@@ -71,26 +71,28 @@ internal sealed class DevDirectory : IDisposable
     private static void Prepare(DevOptions options)
     {
         var clusterFile = Path.Combine(options.DataDirectory, ClusterFile);
-        if (options.Fresh)
-        {
-            // Delete only files of an earlier start: the directory may have other files in it.
-            var found = Enumerable.Range(1, DevOptions.NodesMax)
-                .Select(number => options.DirectoryOf(DevOptions.NameOf(number))).Where(Directory.Exists).ToList();
-            if (found.Count > 0 && !File.Exists(clusterFile))
-            {
-                throw new UserErrorException(
-                    $"synod dev has not created {found[0]}, so --fresh keeps it; delete it, or use another --data-dir",
-                    SynodCommandLine.ExitCodeFailure);
-            }
-            found.ForEach(static node => Directory.Delete(node, recursive: true));
-            File.Delete(clusterFile);
-        }
-        if (NodesIn(clusterFile) is { } nodes && nodes != options.Nodes)
+        var nodes = NodesIn(clusterFile);
+        if (!options.Fresh && nodes != 0 && nodes != options.Nodes)
         {
             throw new UserErrorException(
                 string.Create(CultureInfo.InvariantCulture,
                     $"{options.DataDirectory} has a cluster of {nodes}, not {options.Nodes}; use --nodes {nodes}, or --fresh to delete its data"),
                 SynodCommandLine.ExitCodeUsage);
+        }
+        // A start would make such a directory its own, and the next --fresh would delete it.
+        if (DirectoriesOf(options, options.Nodes).Skip(nodes).FirstOrDefault(Directory.Exists) is { } foreign)
+        {
+            throw new UserErrorException(
+                $"synod dev has not created {foreign}; move it away, or use another --data-dir",
+                SynodCommandLine.ExitCodeFailure);
+        }
+        if (options.Fresh)
+        {
+            foreach (var node in DirectoriesOf(options, nodes).Where(Directory.Exists))
+            {
+                Directory.Delete(node, recursive: true);
+            }
+            File.Delete(clusterFile);
         }
         if (!File.Exists(clusterFile))
         {
@@ -105,6 +107,9 @@ internal sealed class DevDirectory : IDisposable
             PrepareFounders(options);
         }
     }
+
+    private static IEnumerable<string> DirectoriesOf(DevOptions options, int nodes) =>
+        Enumerable.Range(1, nodes).Select(number => options.DirectoryOf(DevOptions.NameOf(number)));
 
     private static bool IsEmpty(string directory) =>
         !Directory.Exists(directory) || !Directory.EnumerateFileSystemEntries(directory).Any();
@@ -126,21 +131,25 @@ internal sealed class DevDirectory : IDisposable
         }
     }
 
-    private static int? NodesIn(string clusterFile)
+    /// <summary>The number of nodes of the earlier start; 0 if there was none.</summary>
+    private static int NodesIn(string clusterFile)
     {
         if (!File.Exists(clusterFile))
         {
-            return null;
+            return 0;
         }
         try
         {
-            return (int?)JsonNode.Parse(File.ReadAllText(clusterFile))?[NodesKey];
+            var nodes = (int?)JsonNode.Parse(File.ReadAllText(clusterFile))?[NodesKey];
+            return nodes is >= 1 and <= DevOptions.NodesMax ? nodes.Value : throw Unreadable();
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
         {
-            throw new UserErrorException(
-                $"{clusterFile} cannot be read; --fresh deletes the data of the cluster",
-                SynodCommandLine.ExitCodeFailure);
+            throw Unreadable();
         }
+
+        UserErrorException Unreadable() => new(
+            $"{clusterFile} is damaged, or synod dev has not created it; move it away, or use another --data-dir",
+            SynodCommandLine.ExitCodeFailure);
     }
 }
