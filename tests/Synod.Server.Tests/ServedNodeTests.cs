@@ -133,7 +133,7 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
         Assert.Contains("--in-parts needs --prefix", error, StringComparison.Ordinal);
         Assert.Equal((0, ""), await RunAsync("del", "--prefix", "k", "--in-parts", "--endpoints", $"{_url}"));
         Assert.Equal(1, _node!.Store.State.Store.KeyCount);
-        Assert.Equal((0, ""), await RunAsync("del", "--prefix", "", "--in-parts", "--endpoints", $"{_url}"));
+        Assert.Equal((0, ""), await RunAsync("del", "--all", "--in-parts", "--endpoints", $"{_url}"));
         Assert.Equal(0, _node.Store.State.Store.KeyCount);
     }
 

@@ -32,8 +32,13 @@ internal static class ArchiveFile
                 throw Refused(file,
                     "it is a directory; the database of etcd is the file member/snap/db in its data directory");
             }
-            using var handle = File.OpenHandle(file);
-            var length = RandomAccess.GetLength(handle);
+            using var stream = File.OpenRead(file);
+            if (!stream.CanSeek)
+            {
+                throw Refused(file, "it is a pipe; save its content to a file first");
+            }
+            var handle = stream.SafeFileHandle;
+            var length = stream.Length;
             var start = new byte[Math.Min(StartBytes, length)];
             ReadExactly(handle, 0, start);
             var snapshot = BoltFile.IsOne(start) ? ReadEtcd(file, handle, length, hashRule)

@@ -49,13 +49,12 @@ internal static class SynodCommandLine
 
     private static async Task<int> ParseAndRunAsync(IReadOnlyList<string> args, TextWriter output, TextWriter error)
     {
+        var words = EmptyWords.Separate(ServeCommand.WithTwoDashes(args));
         // No response files, because a key or a value may begin with "@".
-        var parsed = BuildRoot().Parse(
-            EmptyWords.Separate(ServeCommand.WithTwoDashes(args)),
-            new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = BuildRoot().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
         var asksForHelp = parsed.Action is not null && parsed.Action.ClearsParseErrors;
         var mistake = asksForHelp ? null
-            : UnknownWords.Describe(parsed, args) ?? EmptyWords.Describe(parsed)
+            : UnknownWords.Describe(parsed, words) ?? EmptyWords.Describe(parsed)
                 ?? (parsed.Errors.Count > 0 ? Readable(parsed.Errors[0].Message) : null);
         if (mistake is not null)
         {

@@ -15,7 +15,10 @@ internal sealed class FounderOptions(Command command)
         ServeSettings.InitialCluster, ServeSettings.InitialClusterToken, ServeSettings.ConfigFile.Name,
     ];
 
-    private readonly SettingOptions _settings = new(command, s_shown);
+    /// <summary>With the default in place of these, each machine would found a cluster of its own.</summary>
+    private static readonly string[] s_neverEmpty = [ServeSettings.InitialCluster, ServeSettings.ConfigFile.Name];
+
+    private readonly SettingOptions _settings = new(command, s_shown, neverEmpty: s_neverEmpty);
 
     /// <summary>
     /// Reads the same sources as <c>synod serve</c>. Otherwise a unit that sets ETCD_DATA_DIR would restore to another

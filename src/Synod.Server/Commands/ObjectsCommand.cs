@@ -71,6 +71,10 @@ internal static class ObjectsCommand
             var path = parsed.GetRequiredValue(file);
             using var stream = new FileStream(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, BufferBytes);
+            if (!stream.CanSeek)
+            {
+                throw new IOException($"{path} is a pipe; save its content to a file first");
+            }
             var directory = parsed.GetValue(blobs);
             if (directory is not null && !Directory.Exists(directory))
             {

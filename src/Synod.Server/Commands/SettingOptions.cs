@@ -16,8 +16,10 @@ internal sealed class SettingOptions
     /// <param name="command">The command.</param>
     /// <param name="shown">The settings that its help lists; null for all of Synod's.</param>
     /// <param name="apis">The APIs of the server; null for the usual ones.</param>
+    /// <param name="neverEmpty">The settings whose flags are refused without a value.</param>
     public SettingOptions(
-        Command command, IReadOnlyList<string>? shown = null, IReadOnlyList<ApiDescriptor>? apis = null)
+        Command command, IReadOnlyList<string>? shown = null, IReadOnlyList<ApiDescriptor>? apis = null,
+        IReadOnlyList<string>? neverEmpty = null)
     {
         _apis = apis ?? ApiDescriptor.All;
         _options = ServeSettings.Of(_apis).Append(ServeSettings.ConfigFile).ToDictionary(
@@ -27,9 +29,10 @@ internal sealed class SettingOptions
         {
             _options[name] = new Option<string>("--" + name) { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
         }
-        foreach (var option in _options.Values)
+        foreach (var (name, option) in _options)
         {
-            command.Add(option.MayBeEmpty()); // The reader of each setting decides, because etcd takes empty flags.
+            // Otherwise the reader of each setting decides, because etcd takes empty flags.
+            command.Add(neverEmpty?.Contains(name) == true ? option : option.MayBeEmpty());
         }
     }
 
