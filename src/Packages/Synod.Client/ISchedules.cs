@@ -22,7 +22,8 @@ public interface IRequestedRun
     /// <summary>Waits until the run has succeeded, also in a repetition.</summary>
     /// <param name="cancellationToken">Ends the wait, but not the run.</param>
     /// <exception cref="SynodException">
-    /// The run has failed or was interrupted, its outcome is no longer stored, or no server answered in time.
+    /// The job has thrown an exception. With <see cref="SynodException.IsOutcomeUnknown"/>, the run was interrupted,
+    /// its outcome is no longer stored, or no server answered in time.
     /// </exception>
     Task WaitAsync(CancellationToken cancellationToken = default);
 }

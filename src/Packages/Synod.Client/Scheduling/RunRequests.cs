@@ -30,11 +30,24 @@ internal sealed class RunRequests(SynodClient client, IEnumerable<Schedule> own)
 
         public async Task WaitAsync(CancellationToken cancellationToken = default)
         {
-            var outcome = await OutcomeAsync(cancellationToken).ConfigureAwait(false);
+            RecordedOutcome outcome;
+            try
+            {
+                outcome = await OutcomeAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (SynodException e)
+            {
+                // The run does not depend on this wait, so a further request could do its work twice.
+                throw new SynodException(e.Message, e) { IsOutcomeUnknown = true };
+            }
             if (outcome.Outcome != RunOutcome.Succeeded)
             {
-                var what = outcome.Outcome == RunOutcome.Failed ? "has failed" : "was interrupted";
-                throw new SynodException($"the run {Id} {what}; see the log of {outcome.Claim!.Instance}");
+                var hasFailed = outcome.Outcome == RunOutcome.Failed;
+                var what = hasFailed ? "has failed" : "was interrupted";
+                throw new SynodException($"the run {Id} {what}; see the log of {outcome.Claim!.Instance}")
+                {
+                    IsOutcomeUnknown = !hasFailed,
+                };
             }
         }
 

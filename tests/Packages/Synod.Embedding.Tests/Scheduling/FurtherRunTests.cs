@@ -49,6 +49,7 @@ public sealed class FurtherRunTests
         await cluster.Clock.AdvanceAsync(TimeSpan.FromDays(1), Waiting.Deadline);
 
         Assert.Contains($"{failing.Id} has failed", failure.Message);
+        Assert.False(failure.IsOutcomeUnknown);
         Assert.Equal([run.Id, failing.Id], application.Runs.Take(2).Select(static each => each.Id));
         Assert.Equal(3, application.Runs.DistinctBy(static each => each.Id).Count());
     }
@@ -89,5 +90,25 @@ public sealed class FurtherRunTests
 
         var lost = await Assert.ThrowsAsync<SynodException>(() => run.WaitAsync(Waiting.Deadline));
         Assert.Contains("not among the last", lost.Message);
+        Assert.True(lost.IsOutcomeUnknown);
+    }
+
+    [Fact]
+    public async Task An_interrupted_run_has_an_unknown_outcome()
+    {
+        await using var cluster = await SynodTestCluster.StartAsync(1);
+        await using var application = new ScheduledApplication
+        {
+            Work = static (_, cancel) => Task.Delay(Timeout.Infinite, cancel),
+        };
+        var schedules = (await application.StartAsync(cluster.Client)).Services.GetRequiredService<ISchedules>();
+        var run = await schedules.RunNowAsync("job");
+        await application.UntilRunsAsync(1);
+
+        await cluster.Client.Keys.DeleteAsync(KeyRange.Prefix("synod/schedules/job/runner/").WithLocks());
+
+        var failure = await Assert.ThrowsAsync<SynodException>(() => run.WaitAsync(Waiting.Deadline));
+        Assert.Contains("was interrupted", failure.Message);
+        Assert.True(failure.IsOutcomeUnknown);
     }
 }
