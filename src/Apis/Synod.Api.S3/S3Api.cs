@@ -59,7 +59,7 @@ public sealed class S3Api : IDedicatedHttpApi
         _authenticator = new RequestAuthenticator(_clients, needsUsers: waivesCertificates);
         _advertisedNames = [.. node.Options.AdvertiseClientUrls.Select(static url => url.Host)];
         _log = loggers.CreateLogger("Synod.Api.S3");
-        _hosts = new BucketHosts(_advertisedNames, _log);
+        _hosts = new BucketHosts(_advertisedNames);
         var (ledger, wanted) = (node.Ledger, node.Memory.RequestsBytesMax);
         _answers = new ByteBudget(_clients.Claim("answers", wanted, ShareBytesMin));
         var forTransfers = ledger.Reserve(
@@ -89,13 +89,16 @@ public sealed class S3Api : IDedicatedHttpApi
     /// <summary>
     /// The host names that clients use for this API, beside <c>localhost</c> and those of the advertised client URLs.
     /// A request to <c>BUCKET.NAME</c> has only the key in its path; one to <c>NAME</c> has the bucket there too.
-    /// Unless the list is empty, a request to any other name with a dot is refused.
+    /// A request to any other name with a dot is refused.
     /// </summary>
     public IReadOnlyList<string> Domains
     {
         get;
-        init => (field, _hosts) =
-            (value, new BucketHosts([.. _advertisedNames, .. value], _log, areAll: value.Count > 0));
+        init
+        {
+            field = value;
+            _hosts = new BucketHosts([.. _advertisedNames, .. value]);
+        }
     } = [];
 
     /// <inheritdoc/>
@@ -199,7 +202,7 @@ public sealed class S3Api : IDedicatedHttpApi
         {
             refusal = e; // A page can read the reason only with the headers of CORS.
         }
-        await _hosts.ResolveAsync(call);
+        _hosts.Resolve(call);
         call.Target.IsLink = call is { Method: "GET" or "HEAD", Target.Key: not "", IsSigned: false };
         QueryHeaders.Restore(call);
         var isAllowed = isOfPage && await Cors.ApplyAsync(call);

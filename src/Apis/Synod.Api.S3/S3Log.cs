@@ -10,11 +10,4 @@ internal static partial class S3Log
         "The S3 client at {Address} is disconnected, because its transfer has stalled for {Seconds} seconds. "
         + "Check its network, run fewer transfers at a time, or give the node more memory.")]
     public static partial void ClientEvicted(this ILogger log, IPAddress? address, int seconds);
-
-    [LoggerMessage(
-        LogLevel.Warning,
-        "An S3 client uses the unlisted host {Host}, so the bucket is taken from the path. A client that puts a "
-        + "missing bucket into the host name can reach another object. List the hosts of all endpoints in "
-        + "--s3-domains.")]
-    public static partial void HostIsUnlisted(this ILogger log, string host);
 }

@@ -40,12 +40,9 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
     [InlineData("localhost:9000")]
     [InlineData("127.0.0.1")]
     [InlineData("[::1]:9000")]
-    [InlineData("s3.localhost")] // No bucket has such a short name.
     [InlineData("ready")] // A bucket has this name, but no domain follows it.
-    [InlineData("storage.example.test")]
-    [InlineData("synod-0.synod.default.svc.cluster.local")]
     [InlineData(RunningStore.AdvertisedName)]
-    public async Task A_bucket_in_the_path_is_served_at_any_host(string host)
+    public async Task A_bucket_in_the_path_is_served_at_a_known_host(string host)
     {
         var path = $"/{await store.NewBucketAsync()}/k";
         await store.SendAsync($"PUT {path}", "content", $"Host: {host}", $"X-Forwarded-Host: {host}");
@@ -69,6 +66,25 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
         Assert.Equal("404 NoSuchKey", await store.ReadAsync($"/{logs}/a.txt"));
     }
 
+    [Theory]
+    [InlineData("Host: mistyped.storage.example.test")]
+    [InlineData("Host: mistyped.minio:9000")]
+    [InlineData("Host: mistyped.s3.svc.cluster.local")]
+    [InlineData("Host: storage.example.test")]
+    [InlineData("X-Forwarded-Host: mistyped.storage.example.test")]
+    public async Task An_unknown_host_name_reaches_no_object(string header)
+    {
+        var reports = await store.NewBucketAsync();
+        await store.SendAsync($"PUT /{reports}/q1.pdf", "kept");
+        foreach (var line in new[] { "GET /?x-id=ListBuckets", $"GET /{reports}/q1.pdf", $"DELETE /{reports}/q1.pdf" })
+        {
+            var answer = await store.SendAsync(line, "", header);
+            Assert.Equal("400 InvalidRequest", answer.Outcome);
+            Assert.Contains("--s3-domains", answer.Element("Message"), StringComparison.Ordinal);
+        }
+        Assert.Equal("kept", await store.ReadAsync($"/{reports}/q1.pdf"));
+    }
+
     [Fact]
     public async Task A_request_whose_proxy_has_removed_a_missing_bucket_is_refused() => Assert.Equal(
         "400 InvalidRequest",
@@ -87,7 +103,7 @@ public sealed class HostNameTests(RunningStore store) : IClassFixture<RunningSto
     public async Task A_request_that_shows_that_its_path_lacks_the_bucket_is_refused(string line)
     {
         line = line.Replace("BUCKET", await store.NewBucketAsync(), StringComparison.Ordinal);
-        Assert.Equal("400 InvalidRequest", (await store.SendAsync(line, "", "Host: missing.example.test")).Outcome);
+        Assert.Equal("400 InvalidRequest", (await store.SendAsync(line, "", "Host: missing")).Outcome);
     }
 
     [Fact]

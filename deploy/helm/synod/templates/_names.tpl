@@ -11,6 +11,17 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Release.Name }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{- /* The names of the service and of the pod. A name without a dot needs no entry. */}}
+{{- define "synod.s3Domains" -}}
+{{- $pod := printf "$(POD_NAME).%s-peers" .Release.Name -}}
+{{ $pod }}
+{{- range $name := list .Release.Name $pod -}}
+{{- range list "" ".svc" (printf ".svc.%s" $.Values.clusterDomain) -}}
+,{{ $name }}.{{ $.Release.Namespace }}{{ . }}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{- define "synod.initialCluster" -}}
 {{- range $i := until (int .Values.members) -}}
 {{- $name := printf "%s-%d" $.Release.Name $i -}}

@@ -117,8 +117,12 @@ spec:
             - --require-auth
             - --root-password-file=/etc/synod/{{ if .Values.rootPasswordSecret }}root/password{{ else }}secrets/root-password{{ end }}
             {{- end }}
+            {{- $s3Domains := include "synod.s3Domains" . }}
+            {{- if not (contains "--s3-domains" (toJson .Values.extraArgs)) }}
+            - --s3-domains={{ $s3Domains }}
+            {{- end }}
             {{- range .Values.extraArgs }}
-            - {{ . | quote }}
+            - {{ ternary (printf "%s,%s" . $s3Domains) . (hasPrefix "--s3-domains=" (toString .)) | quote }}
             {{- end }}
           env:
             - name: POD_NAME

@@ -26,7 +26,8 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
     [
         new(Domains, "NAMES",
             "The host names of the endpoints that S3 clients use, comma-separated, e.g. s3.example.com. A request to "
-            + "BUCKET.NAME goes to that bucket. localhost and the hosts of advertise-client-urls always count."),
+            + "BUCKET.NAME goes to that bucket. localhost and the hosts of advertise-client-urls always count. "
+            + "Any other name with a dot is refused."),
         new(CollectInterval, "TIME",
             "How often the object store repairs and collects chunks. Deleted content stays at least this long. "
             + "[default: 10m]"),
