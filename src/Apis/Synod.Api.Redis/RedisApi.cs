@@ -50,7 +50,7 @@ public sealed class RedisApi : IConnectionApi
     public RedisApi(IRegisterNode node, RedisApiOptions options, ILoggerFactory loggers, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _node = node;
+        _node = new PromptRegisters(node);
         _options = options;
         _clients = options.Clients ?? new("redis") { Authenticator = options.Authenticator };
         _requests = new ByteBudget(_clients.Claim("requests", options.ReceivedBytesMax, ShareBytesMin));
@@ -59,7 +59,7 @@ public sealed class RedisApi : IConnectionApi
         var log = loggers.CreateLogger("Synod.Api.Redis");
         _troubles = new ClientLog("Redis", log);
         _connections = new OpenConnections(_time, log);
-        var registers = _registers = new RegisterCalls(node, _answers);
+        var registers = _registers = new RegisterCalls(_node, _answers, _time);
         _relay = options.Relay ?? new LocalRelay();
         var members = new MemberMessages(_relay, _requests);
         (_subscriptions, _publisher) = (new Subscriptions(members, _answers), new Publisher(members));

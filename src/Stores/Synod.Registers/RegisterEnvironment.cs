@@ -60,6 +60,9 @@ public sealed record RegisterEnvironment(
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>
     public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(false);
 
+    /// <summary>Lets the time of a stop count for times to live; null if only running time counts.</summary>
+    internal Expiry.ExpiryDates? Dates { get; init; }
+
     /// <summary>Whether that clock may have stopped since the last call, as in a suspended machine.</summary>
     public Func<bool> HasClockStopped { get; init; } = static () => false;
 }

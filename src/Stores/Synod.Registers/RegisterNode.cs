@@ -141,6 +141,7 @@ public sealed class RegisterNode : IRegisterNode
     public void Start(JournalOpening opening, IDisk disk)
     {
         _storage.Start(opening, disk);
+        _storage.Expiries.Dates = _environment.Dates;
         _storage.UseGate(_environment.Gate);
         _storage.Table.Index = new RegisterIndex(_storage.Table, _function as IRegisterClasses);
         _storage.Records.Patches.AreAllowed = _environment.HasPatchFormat;

@@ -43,6 +43,9 @@ public sealed record RegisterOptions
     /// <summary>The time after which a request fails, or its outcome is reported as unknown.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long requests wait while the node takes none; null for <see cref="RequestTimeout"/>.</summary>
+    internal TimeSpan? QueueTimeout { get; init; }
+
     /// <summary>The time after which a message that got no answer is sent again.</summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
@@ -104,4 +107,7 @@ public sealed record RegisterOptions
     /// its time to live.
     /// </summary>
     public double ClockDriftMax { get; init; } = 0.01;
+
+    internal TimeSpan TimeoutOf(Requests.RegisterRequest request) =>
+        request.Patience < RequestTimeout ? request.Patience : RequestTimeout;
 }

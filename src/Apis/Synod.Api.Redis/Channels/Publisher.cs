@@ -24,9 +24,6 @@ internal sealed class Publisher
     /// <summary>The memory of a waiting message beside its bytes.</summary>
     private const int MessageBytes = 512;
 
-    /// <summary>How long a command waits for a majority, as a request to the registers does.</summary>
-    private static readonly TimeSpan MajorityTimeout = TimeSpan.FromSeconds(5);
-
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly MemberMessages _members;
@@ -63,7 +60,7 @@ internal sealed class Publisher
         for (var began = Stopwatch.GetTimestamp(); !HasMajority;)
         {
             var earlier = Interlocked.CompareExchange(ref _missingSince, began, 0);
-            if (Stopwatch.GetElapsedTime(isTimeShared && earlier != 0 ? earlier : began) > MajorityTimeout)
+            if (Stopwatch.GetElapsedTime(isTimeShared && earlier != 0 ? earlier : began) > PromptRegisters.DelayMax)
             {
                 return false;
             }

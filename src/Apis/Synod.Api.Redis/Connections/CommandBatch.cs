@@ -115,6 +115,17 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
         return true;
     }
 
+    /// <summary>Fails the calls that have not started. Call it when those of the last start have ended.</summary>
+    public void FailWaiting(RegisterFailure failure)
+    {
+        _waiting.EndStart();
+        for (var i = 0; i < _waiting.Count; i++)
+        {
+            _waiting[i].TakeFailure(failure);
+        }
+        _waiting.Remove(_waiting.Count);
+    }
+
     /// <inheritdoc cref="RunningRequests.End"/>
     public void RequestEnded(bool isShort = false) => _running.End(isShort);
 

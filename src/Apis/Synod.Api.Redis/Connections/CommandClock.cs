@@ -12,12 +12,12 @@ internal sealed class CommandClock(TimeProvider time, Func<long?>? agreed)
     public const string Refusal =
         "CLUSTERDOWN this node has not compared its clock with a majority yet; the command was not executed";
 
-    private const int PollsMax = 150;
-
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Whether the last reading came from the own clock, for lack of a majority.</summary>
     private bool _isInDoubt;
+
+    public TimeProvider Time => time;
 
     /// <summary>Returns Unix milliseconds.</summary>
     public long Read()
@@ -30,10 +30,11 @@ internal sealed class CommandClock(TimeProvider time, Func<long?>? agreed)
     /// <summary>Whether a command must not run with the last reading.</summary>
     public bool IsUnfitFor(Command command) => _isInDoubt && CanSetAbsoluteTime(command.Arguments);
 
-    /// <summary>Ends when the time is known, or after three seconds.</summary>
+    /// <summary>Ends when the time is known, or after <see cref="PromptRegisters.DelayMax"/>.</summary>
     public async Task WaitAsync()
     {
-        for (var polls = 0; polls < PollsMax && agreed!() is null; polls++)
+        var began = time.GetTimestamp();
+        while (agreed!() is null && time.GetElapsedTime(began) < PromptRegisters.DelayMax)
         {
             await Task.Delay(PollEvery, time).ConfigureAwait(false);
         }

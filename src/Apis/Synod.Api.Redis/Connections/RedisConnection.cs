@@ -10,6 +10,7 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Relay;
 using Synod.Hosting.Serving;
+using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Connections;
 
@@ -30,6 +31,9 @@ internal sealed class RedisConnection(
     /// <summary>The longest unfinished command before a login, so that strangers take little memory.</summary>
     private const int StrangerBytesMax = 16 * 1024;
 
+    /// <summary>A slow pipeline gets its answers so often. Otherwise its client would send all of it again.</summary>
+    private static readonly TimeSpan SendEvery = TimeSpan.FromSeconds(1);
+
     private readonly CommandDispatch _dispatch = new(session, batch, published);
     private readonly RespParser _parser = new();
     private readonly ClientInput _input = new(channel, requests);
@@ -43,6 +47,12 @@ internal sealed class RedisConnection(
 
     /// <summary>Whether the last input was short, and has waited for the registers only.</summary>
     private bool _wasShort;
+
+    /// <summary>When the present input arrived, or answers to it were last sent.</summary>
+    private long _silentSince;
+
+    private bool IsSendDue => channel.Outbox.WrittenBytes > UnsentBytesMax
+        || (channel.Outbox.WrittenBytes > 0 && clock.Time.GetElapsedTime(_silentSince) > SendEvery);
 
     private ReadOnlySpan<byte> Received => _input.Received.Span;
 
@@ -177,6 +187,7 @@ internal sealed class RedisConnection(
     private async ValueTask ExecuteReceivedAsync()
     {
         var hasAwaitedClock = false;
+        _silentSince = clock.Time.GetTimestamp();
         while (!session.IsClosing)
         {
             if (session.Login.HasEarlyPassword)
@@ -228,7 +239,7 @@ internal sealed class RedisConnection(
             }
             await EndBatchAsync().ConfigureAwait(false);
             await ExecuteAloneAsync(command).ConfigureAwait(false);
-            if (channel.Outbox.WrittenBytes > UnsentBytesMax)
+            if (IsSendDue)
             {
                 await TrySendAsync().ConfigureAwait(false);
             }
@@ -247,17 +258,25 @@ internal sealed class RedisConnection(
 
     private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
         ?? (clock.IsUnfitFor(command) ? CommandClock.Refusal : null)
+        ?? (_reply.HasLackedQuorum && NeedsQuorum(command) ? FailureText.OfChange(RegisterFailure.NoQuorum) : null)
         ?? (session is { Protocol: 2, Subscriber.Listening: > 0 }
             ? ChannelCommands.RefusalWhileSubscribed(command.Arguments) : null)
         ?? (!session.IsSelectRefused || CommandRights.UsesNoData(command.Arguments) ? null
             : "ERR the last SELECT of this connection has failed; the command was not executed");
+
+    /// <summary>
+    /// After one command of an input has found no quorum, the others do not wait for it again. MULTI must still run,
+    /// because the commands of its transaction can come with the next input.
+    /// </summary>
+    private static bool NeedsQuorum(Command command) => !CommandRights.UsesNoData(command.Arguments)
+        && command.Arguments.Name is not ("multi" or "discard" or "unwatch" or "select");
 
     private async ValueTask ExecuteAloneAsync(Command command)
     {
         await channel.Threads.MoveToPoolAsync();
         var name = command.Arguments.Name;
         var problem = session.Login.MustCatchUp && !CommandRights.UsesNoData(command.Arguments)
-            ? await session.Login.CatchUpAsync().ConfigureAwait(false)
+            ? await session.Login.CatchUpAsync(clock.Time).ConfigureAwait(false)
             : null;
         if ((problem ?? RefusalOf(command)) is { } refusal)
         {
@@ -298,7 +317,7 @@ internal sealed class RedisConnection(
                 await channel.Threads.MoveToPoolAsync();
             }
             var missingBytes = batch.TakeBackRefused();
-            while (batch.TryWriteReply(_reply))
+            while (TryWriteReply())
             {
                 await batch.YieldAfterWorkAsync().ConfigureAwait(false);
                 if (channel.Outbox.WrittenBytes > UnsentBytesMax)
@@ -306,12 +325,25 @@ internal sealed class RedisConnection(
                     await TrySendAsync().ConfigureAwait(false);
                 }
             }
+            if (!batch.IsEmpty && IsSendDue)
+            {
+                await TrySendAsync().ConfigureAwait(false);
+            }
             if (missingBytes > 0)
             {
                 await TrySendAsync().ConfigureAwait(false);
                 await batch.Held.WaitForRoomAsync(missingBytes, channel.Ending).ConfigureAwait(false);
             }
         }
+    }
+
+    private bool TryWriteReply()
+    {
+        if (_reply.HasLackedQuorum)
+        {
+            batch.FailWaiting(RegisterFailure.NoQuorum);
+        }
+        return batch.TryWriteReply(_reply);
     }
 
     /// <summary>Sends the answers that were written. Waits while the client has not taken earlier ones.</summary>
@@ -330,6 +362,7 @@ internal sealed class RedisConnection(
             }
         }
         await sending.ConfigureAwait(false);
+        _silentSince = clock.Time.GetTimestamp();
         session.IsClosing |= channel.IsClosed; // The rest of a pipeline must not run for a client that is gone.
         return !channel.IsClosed;
     }

@@ -13,13 +13,11 @@ namespace Synod.Api.Redis.Keys;
 
 /// <summary>Single requests to the registers, for commands that run alone.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it needs no disposal.")]
-internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
+internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, TimeProvider time)
 {
-    private static readonly TimeSpan LongWaitMax = TimeSpan.FromSeconds(5);
-
     /// <summary>One <see cref="LongCall"/> runs at a time. The others wait before they lock any key.</summary>
     private readonly SemaphoreSlim _longCall = new(1);
-    private readonly ExecQueues _execs = new(node);
+    private readonly ExecQueues _execs = new(node, time);
 
     /// <summary>Runs a command or script that reads all its keys before it writes.</summary>
     /// <param name="database">The database of the keys.</param>
@@ -41,7 +39,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers)
 
     public async Task<ReadOnlyMemory<byte>> RunLongAsync(LongCall call)
     {
-        if (!await _longCall.WaitAsync(LongWaitMax).ConfigureAwait(false))
+        if (!await _longCall.WaitAsync(PromptRegisters.DelayMax).ConfigureAwait(false))
         {
             return ComputeCall.ErrorOf(FailureText.OfChange(RegisterFailure.TooManyRequests));
         }

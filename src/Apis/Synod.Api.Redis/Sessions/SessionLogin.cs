@@ -34,8 +34,12 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
     public Task CheckEarlyPasswordAsync() => login.CheckEarlyPasswordAsync(CancellationToken.None);
 
     /// <summary>Returns null, or the error for the client.</summary>
-    public async Task<string?> CatchUpAsync() =>
-        await login.CatchUpAsync().ConfigureAwait(false) is null ? null : Unchecked;
+    public async Task<string?> CatchUpAsync(TimeProvider time)
+    {
+        var began = time.GetTimestamp();
+        var failure = await login.CatchUpAsync().ConfigureAwait(false);
+        return failure is null && time.GetElapsedTime(began) <= PromptRegisters.DelayMax ? null : Unchecked;
+    }
 
     /// <summary>Returns null, or the error for the client. After an error the user stays the same.</summary>
     public async Task<string?> LogInAsync(string name, ReadOnlyMemory<byte> password)

@@ -1,5 +1,6 @@
 using Synod.Api.Redis.Connections;
 using Synod.Registers;
+using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Transactions;
 
@@ -7,7 +8,7 @@ namespace Synod.Api.Redis.Transactions;
 /// Queues the EXECs of this node that need the keys of a running one. They would wait for its locks anyway, and then
 /// share one transaction, in the order of their arrival. Any thread may call it.
 /// </summary>
-internal sealed class ExecQueues(IRegisterNode node)
+internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
 {
     /// <summary>A further EXEC waits in the registers, for its own locks.</summary>
     private const int QueuedMax = 64;
@@ -81,7 +82,7 @@ internal sealed class ExecQueues(IRegisterNode node)
             {
                 return false;
             }
-            queue.Waiting.Add(call);
+            queue.Waiting.Add((call, time.GetTimestamp()));
             Claim(queue, call);
             return true;
         }
@@ -90,15 +91,20 @@ internal sealed class ExecQueues(IRegisterNode node)
     /// <summary>A transaction ends two rounds after its answers, so the next calls of its clients join.</summary>
     private void RunNext(ExecQueue queue)
     {
-        List<PartsCall> calls;
+        List<PartsCall> calls = [];
+        List<PartsCall> overdue = [];
         lock (_gate)
         {
-            calls = [.. queue.Waiting];
+            foreach (var (call, since) in queue.Waiting)
+            {
+                (time.GetElapsedTime(since) > PromptRegisters.DelayMax ? overdue : calls).Add(call);
+            }
             queue.Waiting.Clear();
             queue.Keys.ForEach(key => _queues.Remove(key));
             queue.Keys.Clear();
             calls.ForEach(call => Claim(queue, call));
         }
+        overdue.ForEach(static call => call.Fail(RegisterFailure.TooManyRequests));
         if (calls.Count == 0)
         {
             return;
@@ -123,7 +129,7 @@ internal sealed class ExecQueues(IRegisterNode node)
     /// <param name="Protocol">The answers of one transaction have one version of the protocol.</param>
     private sealed record ExecQueue(int Protocol)
     {
-        public List<PartsCall> Waiting { get; } = [];
+        public List<(PartsCall Call, long Since)> Waiting { get; } = [];
 
         public List<ReadOnlyMemory<byte>> Keys { get; } = [];
     }

@@ -1,5 +1,8 @@
 namespace Synod.Node.Checkup;
 
+/// <summary>A clock shows a time since 1970 between these two.</summary>
+internal readonly record struct ClockRange(TimeSpan Earliest, TimeSpan Latest);
+
 /// <summary>The clocks of a member in its report. As in NTP, an echo limits the delay of the report.</summary>
 /// <param name="Wall">The sender's wall clock, since 1970.</param>
 /// <param name="SentAt">The sender's monotonic clock. The receiver returns it as the echo.</param>
@@ -15,7 +18,12 @@ internal readonly record struct ClockReading(TimeSpan Wall, TimeSpan SentAt, Tim
     /// <param name="now">The receiver's monotonic clock at the arrival.</param>
     /// <param name="estimate">The last result; at first, the origin of the receiver's own wall clock.</param>
     /// <returns>Null if the reading has no echo, so that its delay is unknown.</returns>
-    public TimeSpan? OriginAfter(TimeSpan now, TimeSpan estimate)
+    public TimeSpan? OriginAfter(TimeSpan now, TimeSpan estimate) => OriginsAfter(now) is { } range
+        ? TimeSpan.FromTicks(Math.Clamp(estimate.Ticks, range.Earliest.Ticks, range.Latest.Ticks))
+        : null;
+
+    /// <summary>The whole range of <see cref="OriginAfter"/>.</summary>
+    public ClockRange? OriginsAfter(TimeSpan now)
     {
         if (Echo <= TimeSpan.Zero || Echo > now)
         {
@@ -23,7 +31,6 @@ internal readonly record struct ClockReading(TimeSpan Wall, TimeSpan SentAt, Tim
         }
         // The two monotonic clocks run at slightly different rates, so a short round trip can come out negative.
         var roundTrip = Math.Max(0, (now - Echo - EchoHeld).Ticks);
-        var earliest = (Wall - now).Ticks;
-        return TimeSpan.FromTicks(Math.Clamp(estimate.Ticks, earliest, earliest + roundTrip));
+        return new ClockRange(Wall - now, Wall - now + TimeSpan.FromTicks(roundTrip));
     }
 }

@@ -44,6 +44,19 @@ internal static class ClockRules
             ? [only, learners.MaxBy(learner => (learner - only).Duration())]
             : voters;
 
+    /// <summary>
+    /// The time that a majority of all voters has reached, and the time that a majority has not passed. Each majority
+    /// has a right clock, so the true time lies between the two.
+    /// </summary>
+    /// <returns>Null if the known clocks are no majority.</returns>
+    public static ClockRange? Bounds(IReadOnlyCollection<ClockRange> known, int voters)
+    {
+        var others = voters / 2;
+        return known.Count <= others ? null : new ClockRange(
+            known.Select(static clock => clock.Earliest).OrderDescending().ElementAt(others),
+            known.Select(static clock => clock.Latest).Order().ElementAt(others));
+    }
+
     public static bool IsWrong(TimeSpan ahead) => ahead.Duration() > DifferenceMax;
 
     /// <summary>

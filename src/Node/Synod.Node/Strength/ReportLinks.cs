@@ -25,7 +25,17 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     /// <param name="Last">Its last report; null before the first one.</param>
     /// <param name="TakenAt">When that arrived.</param>
     /// <param name="ClockOrigin">See <see cref="ClockReading.OriginAfter"/>.</param>
-    private sealed record Peer(ReportPacket? Last = null, Instant TakenAt = default, TimeSpan? ClockOrigin = null);
+    private sealed record Peer(ReportPacket? Last = null, Instant TakenAt = default, TimeSpan? ClockOrigin = null)
+    {
+        /// <summary>Whether it may still need an echo, without which it does not know the own clock.</summary>
+        public bool MayLackEcho => ClockOrigin is null || !HasEcho;
+
+        /// <summary>Whether it has answered a report that had an echo.</summary>
+        public bool HasEcho { get; init; }
+
+        /// <summary>When its first report arrived. All later reports to it have an echo.</summary>
+        public Instant FirstTakenAt { get; init; } = Instant.Never;
+    }
 
     private readonly ConcurrentDictionary<NodeId, Peer> _peers = new();
     private readonly Loops _loops = new(machine, e => fault.ThreadFailed("reports", e));
@@ -49,6 +59,12 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     public TimeSpan? ClockOriginOf(NodeId member) =>
         _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor ? peer.ClockOrigin : null;
 
+    /// <summary>The bounds of <see cref="ClockOriginOf"/>; null if they are not known now.</summary>
+    public ClockRange? ClockRangeOf(NodeId member) =>
+        _peers.TryGetValue(member, out var peer) && machine.Now - peer.TakenAt < HoldsFor
+            ? peer.Last?.Clock.OriginsAfter(Running(peer.TakenAt))
+            : null;
+
     /// <summary>A lower bound of <see cref="ClockOriginOf"/>, which the first report of a peer already gives.</summary>
     public TimeSpan? EarliestClockOriginOf(NodeId member) =>
         _peers.GetValueOrDefault(member) is { Last: { } last } peer ? last.Clock.Wall - Running(peer.TakenAt) : null;
@@ -66,7 +82,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
             MemberFacts? own = null;
             foreach (var (id, peer) in _peers.ToArray().OrderBy(static each => each.Key))
             {
-                if (hasNews || areFactsDue || peer.ClockOrigin is null)
+                if (hasNews || areFactsDue || peer.MayLackEcho)
                 {
                     own ??= facts();
                     var readable = proofs.IsCurrent(id) ? own : own with { Upkeep = UpkeepFacts.None };
@@ -133,7 +149,11 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
         {
             var now = machine.Now;
             var origin = report.Clock.OriginAfter(Running(now), peer.ClockOrigin ?? OwnClockOrigin);
-            _peers[e.From] = new Peer(report, now, origin ?? peer.ClockOrigin);
+            _peers[e.From] = new Peer(report, now, origin ?? peer.ClockOrigin)
+            {
+                HasEcho = peer.Last is not null && report.Clock.Echo > Running(peer.FirstTakenAt),
+                FirstTakenAt = Instant.Min(peer.FirstTakenAt, now),
+            };
             return true;
         }
         return false;

@@ -29,7 +29,10 @@ internal sealed class ChangeApplication(
     private readonly PayloadBuffers _buffers = new();
     private readonly ContenderQueues _contenders = new();
 
-    public TimeToLiveRules Times { get; } = new(options, function);
+    /// <summary>Whether the content can have ended while this node was stopped. No change may use it then.</summary>
+    private bool _mayHaveEnded;
+
+    public TimeToLiveRules Times { get; } = new(options, function, expiries);
 
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
     /// <param name="now">The current time.</param>
@@ -41,7 +44,9 @@ internal sealed class ChangeApplication(
         var current = key.Proposer.Value;
         Check.That(_content.TryRead(current));
         var round = key.Proposer.Ballot.Round;
-        var writes = RenewTombstone(key, round) || RemoveIfExpired(now, key, round);
+        _mayHaveEnded = _content.Date != 0 && expiries.AwaitsTimeOfDay(now);
+        var writes = RenewTombstone(key, round) || RemoveIfExpired(now, key, round)
+            || Times.TryAddDate(now, key, _content);
         var pending = key.Pending;
         var oldestOwn = OldestOwn(pending);
         key.InRound = 0;
@@ -49,7 +54,8 @@ internal sealed class ChangeApplication(
             && (key.InRound == 0 || _content.KeptBytes <= RoundOutcomeBytesMax))
         {
             ref var change = ref pending[key.InRound];
-            if (TimeToLiveRules.LacksAge(now, key, _content.ExpiryStamp) && Times.ReadsTimeToLive(change))
+            if (!_mayHaveEnded && TimeToLiveRules.LacksAge(now, key, _content.ExpiryStamp)
+                && Times.ReadsTimeToLive(change))
             {
                 if (key.InRound > 0 && !change.PrecedesPrepare)
                 {
@@ -59,6 +65,7 @@ internal sealed class ChangeApplication(
                 writes = true;
             }
             key.InRound++;
+            change.AwaitsTimeOfDay = _mayHaveEnded;
             if (change.IsChange)
             {
                 change.ForgetBelow = change.Request is null ? change.ForgetBelow : oldestOwn;
@@ -136,7 +143,8 @@ internal sealed class ChangeApplication(
 
     /// <summary>Whether this node may propose the removal of a register with this value.</summary>
     public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, in Value value) =>
-        ContentHead.TryRead(value.Span, out var head) && expiries.HasExpired(now, key, hash, head.ExpiryStamp);
+        ContentHead.TryRead(value.Span, out var head)
+        && expiries.HasExpired(now, key, hash, head.ExpiryStamp, head.TimeToLive, head.Date);
 
     /// <summary>The bytes for the change function; null for a step without them.</summary>
     public static ReadOnlyMemory<byte>? ChangeOf(in PendingChange change) => !change.IsStep ? change.Change
@@ -192,7 +200,7 @@ internal sealed class ChangeApplication(
     private bool RemoveIfExpired(Instant now, KeyProposer key, ulong round)
     {
         // A transaction relies on the content while its intent is there.
-        if (!expiries.HasExpired(now, key.Key.Span, key.Hash, _content.ExpiryStamp)
+        if (!expiries.HasExpired(now, key.Key.Span, key.Hash, _content.ExpiryStamp, _content.TimeToLive, _content.Date)
             || _content.Transactions.Intent is not null)
         {
             return false;
@@ -219,6 +227,10 @@ internal sealed class ChangeApplication(
         {
             return ApplyStep(now, key, round, ref change);
         }
+        if (_mayHaveEnded)
+        {
+            return AwaitTimeOfDay(ref change);
+        }
         if (_content.Transactions.Intent is not null)
         {
             return Block(now, key, ref change);
@@ -228,6 +240,10 @@ internal sealed class ChangeApplication(
         if (!TryCompute(now, key, version, change.Change.Span, ref change, out var result))
         {
             return KeepIfForwarded(change);
+        }
+        if (Times.AwaitsDate(now, result))
+        {
+            return AwaitTimeOfDay(ref change);
         }
         (change.Status, change.Outcome) = (ChangeStatus.Done, result.Outcome);
         if (TryDefer(now, key, result, ref change))
@@ -276,6 +292,11 @@ internal sealed class ChangeApplication(
         }
         if (step.Kind == StepKind.Lock)
         {
+            // Any transaction can set a time to live, which needs the time of day for its date.
+            if (_mayHaveEnded || (expiries.Dates is { AreAllowed: true } && expiries.AwaitsTimeOfDay(now)))
+            {
+                return AwaitTimeOfDay(ref change);
+            }
             if (state.Obstacle is not null || !waiting.IsNext(now, key.Hash, change.Id.Node))
             {
                 return Block(now, key, ref change);
@@ -337,6 +358,13 @@ internal sealed class ChangeApplication(
         return KeepIfForwarded(change);
     }
 
+    private bool AwaitTimeOfDay(ref PendingChange change)
+    {
+        change.Status = ChangeStatus.Blocked;
+        change.Outcome = TransactionExchange.AwaitsTimeOfDay;
+        return KeepIfForwarded(change);
+    }
+
     /// <summary>Runs the change function. If the result must not be used, the change gets its status.</summary>
     private bool TryCompute(
         Instant now, KeyProposer key, ulong version, ReadOnlySpan<byte> bytes, ref PendingChange change,
@@ -383,7 +411,7 @@ internal sealed class ChangeApplication(
         }
         else if (result.Expiry == ExpiryChange.Set)
         {
-            TimeToLiveRules.Set(now, key, _content, result.TimeToLive);
+            Times.Set(now, key, _content, result.TimeToLive);
         }
     }
 

@@ -23,6 +23,9 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
         {
             switch (change.Request)
             {
+                case ReadRequest read when change.AwaitsTimeOfDay && read.UsesContent:
+                    context.Transactions.Pause(read, change.Deadline);
+                    break;
                 case ReadRequest read when key.Proposer.Value is { } value && context.Transactions.TryBlock(
                     read, value, change.Deadline, application.HasExpired(context.Now, key.Key.Span, key.Hash, value)):
                     break;

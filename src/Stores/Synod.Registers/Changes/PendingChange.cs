@@ -38,7 +38,7 @@ internal enum ChangeStatus : byte
 
     /// <summary>
     /// It did not happen: a transaction holds the register, and the outcome names it. An empty outcome means that it is
-    /// the turn of another node.
+    /// the turn of another node, and a single zero that the proposer does not know the time of day yet.
     /// </summary>
     Blocked = 7,
 }
@@ -94,6 +94,9 @@ internal struct PendingChange
 
     /// <summary>The <see cref="Deletion.Horizons.Rises"/> when this node's client made the change.</summary>
     public long RisesBefore;
+
+    /// <summary>Whether the current round cannot tell if the content has ended while this node was stopped.</summary>
+    public bool AwaitsTimeOfDay;
 
     /// <summary>The result in the current round.</summary>
     public ChangeStatus Status;

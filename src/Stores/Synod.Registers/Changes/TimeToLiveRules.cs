@@ -6,7 +6,7 @@ using Synod.Registers.Requests;
 namespace Synod.Registers.Changes;
 
 /// <summary>Decides when a round needs the ages of a time to live, and gives a new one its stamp.</summary>
-internal sealed class TimeToLiveRules(RegisterOptions options, IChangeFunction function)
+internal sealed class TimeToLiveRules(RegisterOptions options, IChangeFunction function, ExpiryClock expiries)
 {
     /// <summary>Whether a pending change needs the time that remains.</summary>
     public bool ReadsTimeToLive(KeyProposer key)
@@ -53,16 +53,35 @@ internal sealed class TimeToLiveRules(RegisterOptions options, IChangeFunction f
     /// </summary>
     public void Restart(Instant now, KeyProposer key, RegisterContent content)
     {
-        var age = key.Ages.AgeOf(now, key.Key.Span, key.Hash, content.ExpiryStamp);
-        var remaining = TimeSpan.FromMilliseconds(content.TimeToLive) - (age.Least / (1 + options.ClockDriftMax));
+        var age = LeastAgeOf(now, key, content);
+        var remaining = TimeSpan.FromMilliseconds(content.TimeToLive) - (age / (1 + options.ClockDriftMax));
         Set(now, key, content, remaining, ExpiryStamp.RestartedFlag);
     }
 
-    public static void Set(Instant now, KeyProposer key, RegisterContent content, TimeSpan timeToLive, ulong flags = 0)
+    public void Set(Instant now, KeyProposer key, RegisterContent content, TimeSpan timeToLive, ulong flags = 0)
     {
         var ballot = key.Proposer.Ballot;
         var stamp = flags | ExpiryStamp.Of(ballot);
         content.SetTimeToLive(timeToLive, stamp);
+        content.TrySetDate(expiries.Dates?.DateOf(TimeSpan.Zero) ?? 0);
         key.Ages.Created(now, stamp);
+    }
+
+    /// <summary>Adds the date that a time to live lacks. Returns whether the content has changed.</summary>
+    public bool TryAddDate(Instant now, KeyProposer key, RegisterContent content) =>
+        content.LacksDate && expiries.Dates is { AreAllowed: true } dates
+        && content.TrySetDate(dates.DateOf(LeastAgeOf(now, key, content)));
+
+    /// <summary>Whether a result must wait, because its time to live would get no date.</summary>
+    public bool AwaitsDate(Instant now, in ChangeResult result) =>
+        result is { Writes: true, Expiry: ExpiryChange.Set, IsLock: false }
+        && expiries.Dates is { AreAllowed: true } && expiries.AwaitsTimeOfDay(now);
+
+    private TimeSpan LeastAgeOf(Instant now, KeyProposer key, RegisterContent content)
+    {
+        var counted = key.Ages.AgeOf(now, key.Key.Span, key.Hash, content.ExpiryStamp).Least;
+        var isOwn = expiries.AgeOf(now, key.Key.Span, key.Hash)?.Stamp == content.ExpiryStamp;
+        var dated = isOwn ? TimeSpan.Zero : expiries.AgeByDate(content.Date);
+        return counted > dated ? counted : dated;
     }
 }

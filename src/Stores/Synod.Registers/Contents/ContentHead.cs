@@ -1,3 +1,5 @@
+using Synod.Registers.Values;
+
 namespace Synod.Registers.Contents;
 
 /// <summary>The first fields of a value. Acceptors need them, but not the rest.</summary>
@@ -21,6 +23,18 @@ internal readonly record struct ContentHead(
     /// <summary>The bit for an intent or commit records in the first byte. Version 0.1.0 refuses it.</summary>
     public const byte TransactionFlag = 4;
 
+    /// <summary>The bit for the date of a time to live in the first byte. It needs data format 9.</summary>
+    public const byte DateFlag = 8;
+
+    /// <summary>The highest date, about the year 10,900.</summary>
+    public const ulong DateMax = 1UL << 48;
+
+    /// <summary>See <see cref="Expiry.ExpiryDates"/>. It is in Unix milliseconds, and 0 if there is none.</summary>
+    public ulong Date { get; init; }
+
+    /// <summary>Whether the value has a time to live without a date, and is no lock.</summary>
+    public bool LacksDate { get; init; }
+
     /// <summary>The number of bytes of the intent and the commit records. They follow the recent changes.</summary>
     public int TransactionBytes { get; init; }
 
@@ -33,6 +47,9 @@ internal readonly record struct ContentHead(
     /// <summary>Whether a value has an intent or commit records.</summary>
     public static bool HasTransactions(ReadOnlySpan<byte> value) => !value.IsEmpty && (value[0] & TransactionFlag) != 0;
 
+    /// <summary>Whether a value has a time to live with a date.</summary>
+    public static bool HasDate(ReadOnlySpan<byte> value) => !value.IsEmpty && (value[0] & DateFlag) != 0;
+
     /// <summary>The payload of a value; empty if it has none.</summary>
     public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> value) =>
         TryRead(value, out var head) ? value[head.Transactions.End..] : default;
@@ -41,7 +58,7 @@ internal readonly record struct ContentHead(
     public static bool TryRead(ReadOnlySpan<byte> value, out ContentHead head)
     {
         head = default;
-        if (value.IsEmpty || value[0] > (PayloadFlag | ExpiryFlag | TransactionFlag))
+        if (value.IsEmpty || value[0] > (PayloadFlag | ExpiryFlag | TransactionFlag | DateFlag))
         {
             return false;
         }
@@ -53,6 +70,12 @@ internal readonly record struct ContentHead(
             isSound &= CompactNumber.TryRead(value, ref position, out timeToLive)
                 && CompactNumber.TryRead(value, ref position, out stamp)
                 && timeToLive is > 0 and <= RegisterContent.TimeToLiveMax;
+        }
+        var date = 0UL;
+        if ((value[0] & DateFlag) != 0)
+        {
+            isSound &= CompactNumber.TryRead(value, ref position, out date)
+                && date is > 0 and <= DateMax && timeToLive != 0;
         }
         var transactions = 0UL;
         if (HasTransactions(value))
@@ -66,6 +89,9 @@ internal readonly record struct ContentHead(
             ? new ContentHead((value[0] & PayloadFlag) != 0, version, timeToLive, stamp, (int)kept, position)
             {
                 TransactionBytes = (int)transactions,
+                Date = date,
+                LacksDate = timeToLive != 0 && date == 0
+                    && !LockRules.IsLock(value[(position + (int)(kept + transactions))..]),
             }
             : default;
         return isSound;

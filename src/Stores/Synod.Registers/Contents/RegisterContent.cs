@@ -3,6 +3,7 @@ using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Transactions;
+using Synod.Registers.Values;
 
 namespace Synod.Registers.Contents;
 
@@ -47,6 +48,12 @@ internal sealed class RegisterContent
     /// <summary>Identifies the proposal that last set the time to live.</summary>
     public ulong ExpiryStamp { get; private set; }
 
+    /// <inheritdoc cref="ContentHead.Date"/>
+    public ulong Date { get; private set; }
+
+    /// <inheritdoc cref="ContentHead.LacksDate"/>
+    public bool LacksDate => TimeToLive != 0 && Date == 0 && !LockRules.IsLock(Payload.GetValueOrDefault().Span);
+
     /// <summary>The recent changes, in the order in which they happened.</summary>
     public ReadOnlySpan<KeptChange> Kept => CollectionsMarshal.AsSpan(_kept);
 
@@ -68,17 +75,38 @@ internal sealed class RegisterContent
         return state;
     }
 
-    /// <summary>Sets the time to live.</summary>
+    /// <summary>Sets the time to live, without a date.</summary>
     /// <param name="timeToLive">The time to live.</param>
     /// <param name="stamp">Identifies the proposal that sets it.</param>
     public void SetTimeToLive(TimeSpan timeToLive, ulong stamp)
     {
         var milliseconds = (ulong)Math.Ceiling(Math.Max(timeToLive.TotalMilliseconds, 1));
         (TimeToLive, ExpiryStamp) = (Math.Min(milliseconds, TimeToLiveMax), stamp);
+        Date = 0;
+    }
+
+    /// <summary>
+    /// Gives the time to live a date, if it lacks one. A lock gets none, because wrong clocks must not give it to a
+    /// second holder.
+    /// </summary>
+    /// <returns>Whether the content has changed.</returns>
+    public bool TrySetDate(ulong date)
+    {
+        if (date == 0 || !LacksDate)
+        {
+            return false;
+        }
+        Date = date;
+        return true;
     }
 
     /// <summary>Removes the time to live, so that the register does not expire.</summary>
-    public void ClearTimeToLive() => (TimeToLive, ExpiryStamp) = (0, 0);
+    public void ClearTimeToLive()
+    {
+        TimeToLive = 0;
+        ExpiryStamp = 0;
+        Date = 0;
+    }
 
     /// <summary>Deletes the payload. The version and the recent changes stay.</summary>
     public void Delete()
@@ -150,6 +178,7 @@ internal sealed class RegisterContent
             return false;
         }
         (Version, TimeToLive, ExpiryStamp) = (head.Version, head.TimeToLive, head.ExpiryStamp);
+        Date = head.Date;
         var position = head.Length;
         var end = position + head.KeptBytes;
         while (position < end)
@@ -195,12 +224,17 @@ internal sealed class RegisterContent
         _writer.Clear();
         _writer.U8((byte)((Payload is null ? 0 : ContentHead.PayloadFlag)
             | (TimeToLive == 0 ? 0 : ContentHead.ExpiryFlag)
+            | (Date == 0 ? 0 : ContentHead.DateFlag)
             | (Transactions.IsEmpty ? 0 : ContentHead.TransactionFlag)));
         CompactNumber.Write(_writer, Version);
         if (TimeToLive != 0)
         {
             CompactNumber.Write(_writer, TimeToLive);
             CompactNumber.Write(_writer, ExpiryStamp);
+        }
+        if (Date != 0)
+        {
+            CompactNumber.Write(_writer, Date);
         }
         _transactionWriter.Clear();
         if (!Transactions.IsEmpty)

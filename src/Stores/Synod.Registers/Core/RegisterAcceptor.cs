@@ -346,9 +346,9 @@ internal sealed class RegisterAcceptor(
             if (!keepsWait && Observe(key, hash, head, removeAfter))
             {
                 records.AddExpiresSince(expiries.RunningTime(Now) + 1);
-                foreach (var ages in ExpiryStamp.IsOf(head.ExpiryStamp, accept.Ballot) ? [] : AgeCatchUps)
+                if (!ExpiryStamp.IsOf(head.ExpiryStamp, accept.Ballot))
                 {
-                    ages.Add(key);
+                    AcceptedLate(key, hash);
                 }
             }
         }
@@ -397,6 +397,15 @@ internal sealed class RegisterAcceptor(
 
     /// <summary>Whether a value of a peer is well-formed.</summary>
     public bool IsSound(Value? value) => _content.TryRead(value);
+
+    private void AcceptedLate(ReadOnlySpan<byte> key, ulong hash)
+    {
+        expiries.AcceptedLate(Now, key, hash);
+        foreach (var ages in AgeCatchUps)
+        {
+            ages.Add(key);
+        }
+    }
 
     private void Remove(ReadOnlySpan<byte> key, ulong hash, RegisterFloor next)
     {

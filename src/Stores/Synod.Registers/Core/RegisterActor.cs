@@ -38,6 +38,7 @@ internal sealed class RegisterActor
     private readonly ScanExchange _scans;
     private readonly TombstoneRemoval _removal;
     private readonly AgeRecording _ageRecording;
+    private readonly DatingPass _dating;
     private readonly PacketReader _packets;
     private readonly Action _removalEnded;
     private int _removals;
@@ -59,6 +60,7 @@ internal sealed class RegisterActor
         context.Acceptor.AgeCatchUps = [.. context.Members.Voters
             .Where(peer => peer != context.Self && context.IsMember).Select(peer => new AgeCatchUp(context, peer))];
         _ageRecording = new AgeRecording(context);
+        _dating = new DatingPass(context);
         _packets = new PacketReader(context, _rounds, _reads, _scans, _removal, Rescan, CatchUp);
         _removalEnded = () => _removals--;
     }
@@ -113,7 +115,7 @@ internal sealed class RegisterActor
                     Id = new ChangeId(_context.Self, _context.Incarnation, sequence),
                     IsStep = change.IsOfTransaction,
                     RisesBefore = _context.Horizons.Rises,
-                    Deadline = change.Deadline ?? _context.Now + _context.Options.RequestTimeout,
+                    Deadline = change.Deadline ?? _context.Now + _context.Options.TimeoutOf(change),
                 });
                 break;
             case ReadRequest { Walk: { } walk } known when walk.TryRead(known.Key) is { } state:
@@ -196,9 +198,10 @@ internal sealed class RegisterActor
         _context.Counters.PacketsDropped += _context.Outbox.TakeDropped();
         next = Instant.Min(next, Instant.Min(_rounds.Next, _reads.Next));
         next = Instant.Min(next, Instant.Min(_scans.Next, _removal.Next));
+        var expiryAt = Instant.Min(_context.Expiries.Next, _dating.Next);
         return Instant.Min(
             Instant.Min(next, Instant.Min(Rescan.Next, CatchUp.Next)),
-            _context.IsMember && _removals < RemovalsMax ? _context.Expiries.Next : Instant.Never);
+            _context.IsMember && _removals < RemovalsMax ? expiryAt : Instant.Never);
     }
 
     /// <summary>Ends every request in progress.</summary>
@@ -222,13 +225,22 @@ internal sealed class RegisterActor
         {
             if (!isFirst || _context.Peers.PreferredFor(hash) == _context.Self)
             {
-                _removals++;
-                _rounds.Add(key, hash, new PendingChange
-                {
-                    Request = new ExpiredRegister(key, _removalEnded),
-                    Deadline = _context.Now + RemovalTimeout,
-                });
+                BeginRound(key, hash);
             }
         }
+        while (_removals < RemovalsMax && _dating.TryTake(out var undated))
+        {
+            BeginRound(undated.Key, undated.Hash);
+        }
+    }
+
+    private void BeginRound(ReadOnlyMemory<byte> key, ulong hash)
+    {
+        _removals++;
+        _rounds.Add(key, hash, new PendingChange
+        {
+            Request = new ExpiredRegister(key, _removalEnded),
+            Deadline = _context.Now + RemovalTimeout,
+        });
     }
 }

@@ -50,7 +50,7 @@ internal sealed class RegisterCore(
         more |= acceptor.RestoreExpiries();
         membership.Actor?.CatchUp.IsPaused = NoSpace is not null;
         catchUps.Begin(membership.Actor?.CatchUp);
-        var next = acceptor.ForgetPromises();
+        var next = Instant.Min(acceptor.ForgetPromises(), storage.Expiries.CountStop(now));
         membership.Transactions.Turn();
         next = Instant.Min(next, membership.Actor?.Turn(storage.Records.PersistedUpTo) ?? Instant.Never);
         catchUps.End(membership.Actor?.CatchUp);

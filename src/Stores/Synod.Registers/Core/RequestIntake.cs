@@ -59,9 +59,10 @@ internal sealed class RequestIntake(
             return Instant.Never;
         }
         _blockedSince = Instant.Min(_blockedSince, now);
-        if (now - _blockedSince < options.RequestTimeout)
+        var timeout = options.QueueTimeout ?? options.RequestTimeout;
+        if (now - _blockedSince < timeout)
         {
-            return _blockedSince + options.RequestTimeout;
+            return _blockedSince + timeout;
         }
         while (inbox.TryTake(out var request))
         {

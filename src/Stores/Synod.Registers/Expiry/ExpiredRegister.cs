@@ -2,7 +2,7 @@ using Synod.Registers.Requests;
 
 namespace Synod.Registers.Expiry;
 
-/// <summary>A round that removes an expired register.</summary>
+/// <summary>A round that removes an expired register, or gives a time to live its date.</summary>
 /// <param name="key">The register.</param>
 /// <param name="ended">Called when the round has ended or has failed.</param>
 internal sealed class ExpiredRegister(ReadOnlyMemory<byte> key, Action ended) : ReadRequest(key)

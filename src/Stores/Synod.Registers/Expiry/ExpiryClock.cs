@@ -11,7 +11,7 @@ namespace Synod.Registers.Expiry;
 /// </summary>
 /// <remarks>
 /// All times inside are <em>running times</em>: the milliseconds that this node has run, from <see cref="FirstStart"/>.
-/// They go on after a restart, and the time between a stop and the next start does not count.
+/// They go on after a restart, without the time of the stop. That time counts only through <see cref="Dates"/>.
 /// </remarks>
 /// <param name="driftMax">How much faster this clock may run than the client's, as a fraction.</param>
 internal sealed class ExpiryClock(double driftMax)
@@ -33,6 +33,8 @@ internal sealed class ExpiryClock(double driftMax)
     /// <summary>A peer's count must be higher by this much. Otherwise delays of messages would cause writes.</summary>
     private static readonly TimeSpan RaiseMin = TimeSpan.FromMilliseconds(50);
 
+    private static readonly TimeSpan AskTimeEvery = TimeSpan.FromMilliseconds(100);
+
     /// <summary>One time to live. Only the clock changes it.</summary>
     internal sealed class Entry(byte[] key, ulong hash) : IKeyEntry<Entry>
     {
@@ -46,6 +48,12 @@ internal sealed class ExpiryClock(double driftMax)
 
         public ulong Stamp;
         public TimeSpan TimeToLive;
+
+        /// <inheritdoc cref="ContentHead.Date"/>
+        public ulong Date;
+
+        /// <inheritdoc cref="ContentHead.LacksDate"/>
+        public bool LacksDate;
 
         /// <summary>The running time at which this node accepted the time to live.</summary>
         public Instant Since;
@@ -73,6 +81,18 @@ internal sealed class ExpiryClock(double driftMax)
 
     /// <summary>The entries of registers with a time to live.</summary>
     private int _valid;
+
+    /// <summary>Whether the counts include the time of the stop before this start.</summary>
+    private bool _hasCountedStop;
+
+    /// <summary>Whether the clocks disagreed then. A further voter can show that the stop was longer.</summary>
+    private bool _mayLackPartOfStop;
+
+    /// <summary>Null for registers that count only running time.</summary>
+    public ExpiryDates? Dates { get; set; }
+
+    /// <summary>Whether an entry may lack its date. The <see cref="DatingPass"/> resets it.</summary>
+    public bool MayLackDates { get; set; }
 
     /// <summary>The number of entries. Some belong to registers that no longer have a time to live.</summary>
     public int Count => _entries.Count;
@@ -106,6 +126,40 @@ internal sealed class ExpiryClock(double driftMax)
     /// <param name="runningTime">The running time that was recovered, in milliseconds.</param>
     public void Resume(Instant now, ulong runningTime) =>
         _origin = now + -TimeSpan.FromMilliseconds(runningTime == 0 && _entries.Count == 0 ? FirstStart : runningTime);
+
+    /// <summary>Raises all counts to the ages that their dates show, once the node knows the time of day.</summary>
+    /// <returns>When to call again, so that ended registers are removed without a request.</returns>
+    public Instant CountStop(Instant now)
+    {
+        if (_entries.Count == 0)
+        {
+            return Instant.Never;
+        }
+        if (_mayLackPartOfStop && Dates!.Now is { IsNarrow: true } time)
+        {
+            RaiseAllToDates(now, time);
+        }
+        return AwaitsTimeOfDay(now) || _mayLackPartOfStop ? now + AskTimeEvery : Instant.Never;
+    }
+
+    /// <summary>Whether the node cannot tell yet if a register with a date has ended during its stop.</summary>
+    public bool AwaitsTimeOfDay(Instant now)
+    {
+        if (_hasCountedStop || Dates is null)
+        {
+            return false;
+        }
+        if (Dates.Now is not { } time)
+        {
+            return true;
+        }
+        RaiseAllToDates(now, time);
+        return false;
+    }
+
+    /// <summary>This node has just accepted a time to live that an earlier ballot has set.</summary>
+    public void AcceptedLate(Instant now, ReadOnlySpan<byte> key, ulong hash) =>
+        RaiseToDate(now, _entries.Find(hash, key)!, Dates?.Now);
 
     /// <summary>The running time in milliseconds, rounded down.</summary>
     public ulong RunningTime(Instant now) => (ulong)(now - _origin).TotalMilliseconds;
@@ -145,6 +199,7 @@ internal sealed class ExpiryClock(double driftMax)
         var entry = _entries.Find(hash, key);
         if (entry?.Stamp == head.ExpiryStamp)
         {
+            TakeDate(entry, head);
             return false;
         }
         Set(entry, RunningAt(now), key, hash, head);
@@ -159,8 +214,16 @@ internal sealed class ExpiryClock(double driftMax)
     /// <summary>Takes a value from the journal or a checkpoint.</summary>
     public void Recovered(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (_entries.Count > 0 && ContentHead.TryRead(value, out var head)
-            && _entries.Find(KeyHash.Of(key), key) is { } entry && entry.Stamp != head.ExpiryStamp)
+        if (_entries.Count == 0 || !ContentHead.TryRead(value, out var head)
+            || _entries.Find(KeyHash.Of(key), key) is not { } entry)
+        {
+            return;
+        }
+        if (entry.Stamp == head.ExpiryStamp)
+        {
+            TakeDate(entry, head);
+        }
+        else
         {
             Invalidate(entry);
         }
@@ -248,11 +311,27 @@ internal sealed class ExpiryClock(double driftMax)
         _entries.Find(hash, key)!.Earliest = RunningAt(now) + -most;
 
     /// <summary>
-    /// Whether this node has known the time to live long enough to propose the removal of the register.
+    /// Whether this node may propose the removal of a register. Only the date shows the age of a time to live that it
+    /// has missed.
     /// </summary>
-    public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, ulong stamp) =>
-        stamp != 0 && _entries.Find(hash, key) is { } entry && entry.Stamp == stamp
-        && RunningAt(now) - entry.Since >= entry.TimeToLive * (1 + driftMax);
+    public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, ulong stamp, ulong timeToLive, ulong date)
+    {
+        if (stamp == 0)
+        {
+            return false;
+        }
+        var age = _entries.Find(hash, key) is { } entry && entry.Stamp == stamp
+            ? RunningAt(now) - entry.Since
+            : AgeByDate(date);
+        return age >= TimeSpan.FromMilliseconds(timeToLive) * (1 + driftMax);
+    }
+
+    public TimeSpan AgeByDate(ulong date) => date == 0 ? TimeSpan.Zero : ExpiryDates.AgeOf(date, Dates?.Now);
+
+    /// <summary>Whether the register that this node has accepted has expired, or can have during the stop.</summary>
+    public bool MayHaveExpired(Instant now, ReadOnlySpan<byte> key) =>
+        _entries.Count > 0 && Find(key) is { Stamp: not 0 } entry
+        && ((entry.Date != 0 && AwaitsTimeOfDay(now)) || CountOf(now, entry) >= entry.TimeToLive * (1 + driftMax));
 
     /// <summary>
     /// Takes a register that has expired. The same register is returned again after <paramref name="retryAfter"/>,
@@ -295,6 +374,34 @@ internal sealed class ExpiryClock(double driftMax)
         return false;
     }
 
+    private void RaiseAllToDates(Instant now, TimeBounds time)
+    {
+        _hasCountedStop = true;
+        _mayLackPartOfStop = !time.IsNarrow;
+        foreach (var entry in Entries.Where(static entry => entry.Date != 0).ToList())
+        {
+            RaiseToDate(now, entry, time);
+        }
+    }
+
+    /// <summary>The journal needs no record of this, because each start repeats it.</summary>
+    private void RaiseToDate(Instant now, Entry entry, TimeBounds? time)
+    {
+        var since = RunningAt(now) + -ExpiryDates.AgeOf(entry.Date, time);
+        if (entry.Date != 0 && since < entry.Since)
+        {
+            entry.Since = since;
+            Postpone(entry, since + entry.TimeToLive * (1 + driftMax));
+        }
+    }
+
+    private void TakeDate(Entry entry, in ContentHead head)
+    {
+        entry.Date = head.Date;
+        entry.LacksDate = head.LacksDate;
+        MayLackDates |= head.LacksDate;
+    }
+
     private Instant RunningAt(Instant now) => default(Instant) + (now - _origin);
 
     private void Set(Entry? entry, Instant since, ReadOnlySpan<byte> key, ulong hash, in ContentHead head)
@@ -315,6 +422,7 @@ internal sealed class ExpiryClock(double driftMax)
         _valid += entry.Stamp == 0 ? 1 : 0;
         (entry.Stamp, entry.Since, entry.Earliest, entry.WasTaken) = (head.ExpiryStamp, since, Instant.Never, false);
         entry.WasRaised = false;
+        TakeDate(entry, head);
         entry.TimeToLive = TimeSpan.FromMilliseconds(head.TimeToLive);
         Postpone(entry, since + entry.TimeToLive * (1 + driftMax));
     }
@@ -338,6 +446,7 @@ internal sealed class ExpiryClock(double driftMax)
     {
         _valid -= entry.Stamp == 0 ? 0 : 1;
         (entry.Stamp, entry.Due) = (0, Instant.Never);
+        entry.LacksDate = false;
         CleanUp();
     }
 

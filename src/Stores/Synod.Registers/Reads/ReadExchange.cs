@@ -50,7 +50,7 @@ internal sealed class ReadExchange
     {
         var read = _attempts.Rent();
         (read.Request, read.Hash, read.Tries) = (request, hash, 0);
-        read.Deadline = request.Deadline ?? _context.Now + _context.Options.RequestTimeout;
+        read.Deadline = request.Deadline ?? _context.Now + _context.Options.TimeoutOf(request);
         read.LacksValue = false;
         read.Ages.Clear();
         Ask(read);
@@ -222,6 +222,13 @@ internal sealed class ReadExchange
         {
             read.LacksValue = true;
             _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
+            return;
+        }
+        if (chosen is { } dated && ContentHead.HasDate(dated.Span) && read.Request.UsesContent
+            && _context.Expiries.AwaitsTimeOfDay(_context.Now))
+        {
+            _context.Transactions.Pause(read.Request, read.Deadline);
+            Release(read);
             return;
         }
         if (chosen is { } value && (_application.HasExpired(_context.Now, key, read.Hash, value)

@@ -27,6 +27,9 @@ public abstract class RegisterRequest
     /// <summary>When the request times out; null if its time begins when the node takes it.</summary>
     internal Instant? Deadline { get; set; }
 
+    /// <summary>Shortens <see cref="RegisterOptions.RequestTimeout"/>, unless the request is large.</summary>
+    internal TimeSpan Patience { get; set; } = TimeSpan.MaxValue;
+
     /// <summary>The last transaction for which the request has waited, or null.</summary>
     internal Blockage? Blockage { get; set; }
 
@@ -85,6 +88,9 @@ public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
 
     /// <summary>Whether the caller uses the content, so that the read waits for a transaction's outcome.</summary>
     internal virtual bool WaitsForIntents => IsOfClient;
+
+    /// <summary>Whether a client learns of the content. Other reads only cause a round.</summary>
+    internal bool UsesContent => WaitsForIntents || IsOfTransaction;
 
     /// <summary>
     /// Called with the state of the register. Its memory does not change, so the request may keep it.

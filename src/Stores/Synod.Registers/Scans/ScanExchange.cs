@@ -189,7 +189,8 @@ internal sealed class ScanExchange
                 progress = reader.Step(new Report(_context.Configuration.Voters[place], entry.Accepted, null));
             }
             scan.Last = key;
-            var isCertain = progress == ReadProgress.Known && !isUnfinished && !_context.MayBeDead(reader.ValueBallot);
+            var isCertain = progress == ReadProgress.Known && !isUnfinished && !_context.MayBeDead(reader.ValueBallot)
+                && !(hasPayload && HasMissedDate(key, reader.ValueBallot));
             if (!isCertain || hasPayload)
             {
                 scan.Found.Add((key, isCertain));
@@ -202,8 +203,19 @@ internal sealed class ScanExchange
         }
     }
 
+    /// <summary>A page shows no time to live, so only a read shows whether a value of a peer has ended.</summary>
+    private bool HasMissedDate(ReadOnlyMemory<byte> key, Ballot chosen) =>
+        _context.Expiries.Dates is not null && _context.Acceptor.AcceptedOf(key.Span) != chosen;
+
     private void ReadUnproven(ScanAttempt scan)
     {
+        for (var place = 0; place < scan.Found.Count; place++)
+        {
+            if (_context.Expiries.MayHaveExpired(_context.Now, scan.Found[place].Key.Span))
+            {
+                scan.Found[place] = scan.Found[place] with { Exists = false };
+            }
+        }
         scan.IsMerged = true;
         scan.ReadsAwaited = scan.Found.Count(static found => !found.Exists);
         EndIfComplete(scan);

@@ -49,18 +49,22 @@ public sealed class RegisterFiles
     /// <param name="key">The key.</param>
     /// <param name="state">Its payload, version and remaining time to live.</param>
     /// <exception cref="StateStorageException">The journal cannot be written.</exception>
-    public void Add(ReadOnlySpan<byte> key, in Registers.RegisterView state)
+    public void Add(ReadOnlySpan<byte> key, in Registers.RegisterView state) => Add(key, state, date: 0);
+
+    /// <summary>Adds a register whose remaining time counts from a <see cref="ContentHead.Date"/>.</summary>
+    internal void Add(ReadOnlySpan<byte> key, in Registers.RegisterView state, ulong date)
     {
         (_content.Payload, _content.Version) = (state.Payload, state.Version);
         _content.ClearTimeToLive();
         if (state.TimeToLive is { } remaining)
         {
             _content.SetTimeToLive(remaining, stamp: 1);
+            _content.TrySetDate(date);
         }
         _storage.Records.Add(KeyHash.Of(key), new RegisterView(key, First, First, _content.Write().Span));
         if (state.TimeToLive is not null)
         {
-            // The time to live begins with the node's first start.
+            // Without a date, the time to live begins with the node's first start.
             _storage.Records.AddExpiresSince(Expiry.ExpiryClock.FirstStart + 1);
         }
         if (!_storage.Records.HasRoom)

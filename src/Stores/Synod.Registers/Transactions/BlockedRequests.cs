@@ -19,10 +19,11 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
     private static readonly TimeSpan RepeatEvery = TimeSpan.FromMilliseconds(20);
 
     private readonly SortedDictionary<ulong, List<RegisterRequest>> _waiting = [];
+    private readonly List<RegisterRequest> _paused = [];
     private List<RegisterRequest> _woken = [];
     private Instant _repeatAt = Instant.Never;
 
-    public bool IsEmpty => _waiting.Count == 0;
+    public bool IsEmpty => _waiting.Count == 0 && _paused.Count == 0;
 
     public bool HasWoken => _woken.Count > 0;
 
@@ -37,7 +38,7 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
         }
         request.Deadline = deadline;
         var hash = KeyHash.Of(key.Span);
-        exchange.RecoverIfAbandoned(key, obstacle, request.Blockage.Since, isAwaited: true);
+        exchange.RecoverIfAbandoned(key, obstacle, request.Blockage.Since, exchange.Options.TimeoutOf(request));
         if (exchange.ObstacleOf(key.Span) != obstacle.Transaction)
         {
             _woken.Add(request);
@@ -49,6 +50,14 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
             _waiting.Add(hash, requests = []);
         }
         requests.Add(request);
+    }
+
+    /// <summary>Repeats a request after a pause. It has changed nothing.</summary>
+    public void Pause(Instant now, RegisterRequest request, Instant deadline)
+    {
+        request.Deadline = deadline;
+        _repeatAt = IsEmpty ? now + RepeatEvery : _repeatAt;
+        _paused.Add(request);
     }
 
     /// <summary>Repeats a request in the next turn.</summary>
@@ -101,6 +110,8 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
             _woken.AddRange(requests);
         }
         _waiting.Clear();
+        _woken.AddRange(_paused);
+        _paused.Clear();
     }
 
     public void Fail(RegisterFailure failure)

@@ -15,6 +15,9 @@ internal sealed class ClientTransaction(
 
     public Instant Deadline { get; private set; } = deadline;
 
+    /// <summary>Whether it is small, and ends within about the <see cref="RegisterRequest.Patience"/>.</summary>
+    public bool IsPrompt { get; set; }
+
     /// <summary>Whether a Commit was sent that is not known to have failed.</summary>
     public bool MayHaveCommitted { get; set; }
 
@@ -25,7 +28,27 @@ internal sealed class ClientTransaction(
     /// A transaction that fills its window gets the most time, because its further steps wait for the links. Each step
     /// still times out without progress.
     /// </summary>
-    public void ProlongIfFull(StepWindow window) => Deadline = window.HasRoom ? Deadline : deadlineMax;
+    public void ProlongIfFull(StepWindow window)
+    {
+        if (!window.HasRoom)
+        {
+            Deadline = deadlineMax;
+            IsPrompt = false;
+        }
+    }
+
+    /// <summary>
+    /// Sends a step. The commit of a prompt transaction gets half of the patience beyond the deadline, because its
+    /// timeout leaves the outcome unknown.
+    /// </summary>
+    public void Send(RegisterRequest step, bool hasDeadline, bool isCommit = false)
+    {
+        if (IsPrompt && (hasDeadline || isCommit))
+        {
+            step.Patience = request.Patience;
+        }
+        exchange.Send(step, hasDeadline ? Deadline : IsPrompt && isCommit ? Deadline + (request.Patience / 2) : null);
+    }
 
     /// <summary>Counts the bytes of values and outcomes. Returns null, or why they cannot be kept.</summary>
     public RegisterFailure? Hold(long bytes)

@@ -74,9 +74,10 @@ internal sealed class RunningTransaction : StepOwner
                 && _coordinator.TryNext(out var kind, out var register))
             {
                 _client.MayHaveCommitted |= kind == StepKind.Commit;
-                Exchange.Send(
+                _client.Send(
                     Window.Add(register < Request.Keys.Count ? StepOf(kind, register) : ListStepOf(kind, register)),
-                    kind is StepKind.Lock or StepKind.Stage && !_isSlow ? _client.Deadline : null);
+                    hasDeadline: kind is StepKind.Lock or StepKind.Stage && !_isSlow,
+                    isCommit: kind == StepKind.Commit && !_isSlow);
                 _client.ProlongIfFull(Window);
             }
         }

@@ -38,7 +38,7 @@ internal sealed class StateReads(
                 Index = _sent,
             };
             (_sent, _awaited) = (_sent + 1, _awaited + 1);
-            exchange.Send(owner.Window.Add(read), client.Deadline);
+            client.Send(owner.Window.Add(read), hasDeadline: true);
             client.ProlongIfFull(owner.Window);
         }
         return _awaited == 0;

@@ -75,6 +75,9 @@ internal sealed class TransactionExchange
     /// <summary>See <see cref="Deletion.Horizons.Rises"/>.</summary>
     public long Rises => _acceptor.Horizons.Rises;
 
+    /// <summary>The outcome of a change that is blocked until its proposer knows the time of day.</summary>
+    public static ReadOnlyMemory<byte> AwaitsTimeOfDay { get; } = new byte[] { 0 };
+
     /// <summary>When the next turn is due.</summary>
     public Instant Next => Serving is null ? Instant.Never
         : _continuations.AreDue || _blocked.HasWoken ? Now : Instant.Min(
@@ -87,8 +90,11 @@ internal sealed class TransactionExchange
     {
         var timeouts = Math.Min(
             TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout) + (request.KeyBytes / KeyBytesPerTimeout));
-        var client = new ClientTransaction(
-            this, request, Now + (Options.RequestTimeout * timeouts), Now + (Options.RequestTimeout * TimeoutsMax));
+        var timeout = timeouts == 1 ? Options.TimeoutOf(request) : Options.RequestTimeout * timeouts;
+        var client = new ClientTransaction(this, request, Now + timeout, Now + (Options.RequestTimeout * TimeoutsMax))
+        {
+            IsPrompt = timeout < Options.RequestTimeout,
+        };
         client.Place = _clients.AddLast(client);
         if (request is ComputeRequest { IsReadOnly: true })
         {
@@ -133,7 +139,7 @@ internal sealed class TransactionExchange
     {
         if (Serving is { } serving)
         {
-            request.Deadline = deadline is { } last ? Instant.Min(last, Now + Options.RequestTimeout) : null;
+            request.Deadline = deadline is { } last ? Instant.Min(last, Now + Options.TimeoutOf(request)) : null;
             serving.Actor.Take(request);
         }
         else
@@ -164,6 +170,10 @@ internal sealed class TransactionExchange
         {
             step.End(new StepReply(StepAnswer.Busy));
         }
+        else if (outcome.Span.SequenceEqual(AwaitsTimeOfDay.Span))
+        {
+            _blocked.Pause(Now, request, deadline);
+        }
         else if (TransactionCodec.ReadObstacle(outcome) is { } obstacle)
         {
             _blocked.Add(Now, request, request.Key, obstacle, deadline);
@@ -173,6 +183,9 @@ internal sealed class TransactionExchange
             _blocked.Repeat(request, deadline);
         }
     }
+
+    /// <summary>Repeats a read soon, because its value can have ended while this node was stopped.</summary>
+    public void Pause(ReadRequest request, Instant deadline) => _blocked.Pause(Now, request, deadline);
 
     /// <summary>Lets a read wait if the content of the chosen value may be outdated.</summary>
     /// <param name="request">The read.</param>
@@ -216,9 +229,9 @@ internal sealed class TransactionExchange
 
     /// <summary>
     /// Begins a recovery if the coordinator has probably stopped. A wrong guess only costs an attempt. While no request
-    /// waits, a connected coordinator gets the time of the largest transaction.
+    /// waits, the patience is null, and a connected coordinator gets the time of the largest transaction.
     /// </summary>
-    public void RecoverIfAbandoned(ReadOnlyMemory<byte> key, in Intent found, Instant since, bool isAwaited)
+    public void RecoverIfAbandoned(ReadOnlyMemory<byte> key, in Intent found, Instant since, TimeSpan? patience)
     {
         if (Serving is not { Context: var context })
         {
@@ -226,8 +239,8 @@ internal sealed class TransactionExchange
         }
         var (node, waited) = (found.Transaction.Node, Now - since);
         var isAbandoned = node == context.Self ? !_running.ContainsKey(found.Transaction)
-            : !context.Peers.IsUp(node) || (!isAwaited ? waited >= Options.RequestTimeout * TimeoutsMax
-                : waited >= Options.RequestTimeout / 2
+            : !context.Peers.IsUp(node) || (patience is null ? waited >= Options.RequestTimeout * TimeoutsMax
+                : waited >= patience / 2
                     || (waited >= Options.ResendAfter && Now - context.Peers.HeardAt(node) >= Options.ResendAfter));
         if (!_recoveries.TryGetValue(found.Transaction, out var recovery) && isAbandoned
             && _recoveries.Count < RecoveriesMax)

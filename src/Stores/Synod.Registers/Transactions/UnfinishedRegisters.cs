@@ -61,7 +61,8 @@ internal sealed class UnfinishedRegisters(TransactionExchange exchange)
             {
                 entry.Seen = (oldest.Transaction, now);
             }
-            exchange.RecoverIfAbandoned(entry.Key, oldest, entry.Seen.Since, exchange.Traces.IsWaiting(now));
+            TimeSpan? patience = exchange.Traces.IsWaiting(now) ? exchange.Options.RequestTimeout : null;
+            exchange.RecoverIfAbandoned(entry.Key, oldest, entry.Seen.Since, patience);
             _queue.Enqueue((entry, now + CheckEvery));
         }
     }

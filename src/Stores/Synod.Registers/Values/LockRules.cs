@@ -13,6 +13,8 @@ internal static class LockRules
 
     private const int TokenBytes = sizeof(ulong);
 
+    public static bool IsLock(ReadOnlySpan<byte> payload) => payload is [Kind, ..];
+
     /// <summary>
     /// Returns the content with which an owner holds the lock, or null if another owner holds it. The holder keeps its
     /// token, so it can repeat a request whose outcome is unknown. Tokens grow because they are versions.

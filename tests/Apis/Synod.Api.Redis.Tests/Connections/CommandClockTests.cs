@@ -46,7 +46,7 @@ public sealed class CommandClockTests : IAsyncLifetime
         Assert.Equal("1", client.Ask("EXISTS", "k"));
     }
 
-    /// <summary>One wait reads the time 150 times.</summary>
+    /// <summary>One wait reads the time at most 115 times.</summary>
     [Fact]
     [Trait("Category", "Slow")]
     public void The_commands_of_a_pipeline_share_one_wait()
@@ -61,6 +61,7 @@ public sealed class CommandClockTests : IAsyncLifetime
         {
             Assert.StartsWith("-CLUSTERDOWN", client.Read(), StringComparison.Ordinal);
         }
+        Assert.InRange(Interlocked.Exchange(ref _unknownReadings, 0), 200 - 125, 200);
         Assert.Equal("1", client.Ask("EVAL", "return 1", "0"));
     }
 }

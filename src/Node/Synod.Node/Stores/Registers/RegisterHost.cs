@@ -5,6 +5,7 @@ using Synod.Engine.Proofs;
 using Synod.Hosting;
 using Synod.Hosting.Relay;
 using Synod.Node.Backup;
+using Synod.Node.Checkup;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
@@ -15,6 +16,7 @@ using Synod.Node.Stores.Registers.Relay;
 using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Registers;
+using Synod.Registers.Expiry;
 using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 
@@ -26,6 +28,9 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
 {
     private static readonly TimeSpan CatchUpEveryDefault = TimeSpan.FromMinutes(10);
 
+    /// <summary>A Redis command must end within five seconds, together with its time in the registers.</summary>
+    private static readonly TimeSpan ClientQueueTimeout = TimeSpan.FromSeconds(2);
+
     private readonly RegisterPlace _place;
     private readonly Machine _machine;
     private readonly SharedLinks _links;
@@ -35,6 +40,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     private readonly IDataFiles _files;
     private readonly JournalWatch _watch;
     private readonly NextTurn _nextTurn = new();
+    private readonly ExpiryDates _dates;
     private RegisterTurns _turns = null!;
     private RelayHost? _relay;
     private CallLinks? _calls;
@@ -46,6 +52,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         _links = context.Links.Share();
         _logger = context.Setup.Loggers.CreateLogger("Synod.Registers");
         _files = context.Directory.OpenBelow(place.Name);
+        _dates = new ExpiryDates(new MajorityClock(context).Read, () => context.Board.Gate.IsOpen);
         _watch = new JournalWatch(place.Store, context.Journals);
         Copy = new RegisterCopy(
             place.Store, context.Keys.Node, context.Directory.Record.Identity,
@@ -137,7 +144,8 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     public long EstimateBytes() => Node.Bytes;
 
     /// <inheritdoc/>
-    public Task<string> SaveAsync(ArchiveWriter archive) => RegisterPart.SaveAsync(Node, archive, _machine.Time);
+    public Task<string> SaveAsync(ArchiveWriter archive) =>
+        RegisterPart.SaveAsync(Node, archive, _machine.Time, _dates);
 
     /// <inheritdoc/>
     public void Stop() => Node.Stop();
@@ -172,6 +180,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         {
             CatchUpEvery = options.Limits.CatchUpEvery ?? CatchUpEveryDefault,
             RequestBytesMax = shares.RequestBytesMax,
+            QueueTimeout = HasClients ? ClientQueueTimeout : null,
         });
         var links = _links.Open(number, identity, _core.Wake);
         _relay = HasClients ? new RelayHost(context, links, () => Node.IsServing) : null;
@@ -187,6 +196,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             Gate = gate,
             Clock = () => _machine.Now,
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
+            Dates = HasClients ? _dates : null,
             AllowsTransactions = () => HasClients,
             AllowsHorizons = static () => true,
             HasPatchFormat = () => context.Board.HasPatchFormat,

@@ -2,6 +2,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Node.Backup;
 using Synod.Storage.Disks;
+using Synod.Storage.Identity;
 
 namespace Synod.Node.Stores.Registers;
 
@@ -28,7 +29,14 @@ internal sealed class RegisterKind : StoreKind
                 }
                 else
                 {
-                    RegisterRecords.Read(archive, register => files.Add(register.Key.Span, register.State));
+                    RegisterRecords.Read(archive, register =>
+                    {
+                        if (register.Date != 0)
+                        {
+                            directory.RequireFormat(DirectoryText.GateFormatVersion);
+                        }
+                        files.Add(register.Key.Span, register.State, register.Date);
+                    });
                 }
             }
             files.Finish(RegisterRecords.ReadRound(archive, directory.Bump, directory.OwnEpoch));

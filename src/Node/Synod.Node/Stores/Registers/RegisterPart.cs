@@ -2,6 +2,7 @@ using System.Globalization;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Registers;
+using Synod.Registers.Expiry;
 using Synod.Registers.Requests;
 
 namespace Synod.Node.Stores.Registers;
@@ -18,7 +19,8 @@ internal static class RegisterPart
     private const int ReadsInFlightMax = 32;
 
     /// <returns>What the part holds.</returns>
-    public static async Task<string> SaveAsync(RegisterNode node, ArchiveWriter archive, TimeProvider time)
+    public static async Task<string> SaveAsync(
+        RegisterNode node, ArchiveWriter archive, TimeProvider time, ExpiryDates dates)
     {
         var records = new RegisterRecords(archive);
         var (count, replaced) = (0L, 0L);
@@ -46,9 +48,11 @@ internal static class RegisterPart
             foreach (var batch in keys.Chunk(ReadsInFlightMax))
             {
                 var reads = batch.Select(key => CallAsync<RegisterView>(end => new Read(key, end)));
-                foreach (var (key, state) in batch.Zip(await Task.WhenAll(reads)))
+                var states = await Task.WhenAll(reads);
+                var date = dates.DateOf(TimeSpan.Zero); // An earlier one would shorten the times that remain.
+                foreach (var (key, state) in batch.Zip(states))
                 {
-                    await records.AddAsync(key, state);
+                    await records.AddAsync(key, state, date);
                 }
             }
             return records.Count - before;

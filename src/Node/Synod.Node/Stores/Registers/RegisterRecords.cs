@@ -67,12 +67,15 @@ internal sealed class RegisterRecords(ArchiveWriter archive, bool writesSums = f
     }
 
     /// <summary>Adds a register, unless it is empty.</summary>
-    public Task AddAsync(ReadOnlyMemory<byte> key, RegisterView state)
+    public Task AddAsync(ReadOnlyMemory<byte> key, RegisterView state, ulong date = 0)
     {
         if (state.Payload is { } payload)
         {
             var ticks = state.TimeToLive is { } remaining ? Math.Max(0, remaining.Ticks) : SavedRegister.NoTimeToLive;
-            var register = new SavedRegister(key, payload, state.Version, ticks);
+            var register = new SavedRegister(key, payload, state.Version, ticks)
+            {
+                Date = state.TimeToLive is null ? 0 : date,
+            };
             register.Write(_record);
             if (writesSums)
             {

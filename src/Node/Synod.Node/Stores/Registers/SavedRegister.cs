@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Registers.Contents;
 using RegisterView = Synod.Registers.RegisterView;
 
 namespace Synod.Node.Stores.Registers;
@@ -13,6 +14,12 @@ internal readonly record struct SavedRegister(
     ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Payload, ulong Version, long Ticks)
 {
     public const long NoTimeToLive = -1;
+
+    /// <summary>Stands in place of the ticks. The date and the ticks follow. It needs data format 9.</summary>
+    private const long DateMark = -2;
+
+    /// <summary>The <see cref="ContentHead.Date"/> from which the ticks count, or 0.</summary>
+    public ulong Date { get; init; }
 
     public RegisterView State => new(Payload, Version, 0, Ticks == NoTimeToLive ? null : new TimeSpan(Ticks));
 
@@ -29,14 +36,30 @@ internal readonly record struct SavedRegister(
         }
     }
 
-    public static SavedRegister Read(ref ByteReader reader) =>
-        new(reader.Bytes(), reader.Bytes(), reader.U64(), reader.I64());
+    public static SavedRegister Read(ref ByteReader reader)
+    {
+        var register = new SavedRegister(reader.Bytes(), reader.Bytes(), reader.U64(), reader.I64());
+        if (register.Ticks == DateMark)
+        {
+            register = register with { Date = reader.U64(), Ticks = reader.I64() };
+        }
+        if (register.Date > ContentHead.DateMax)
+        {
+            reader.Bad();
+        }
+        return register;
+    }
 
     public void Write(ByteWriter writer)
     {
         writer.Bytes(Key.Span);
         writer.Bytes(Payload.Span);
         writer.U64(Version);
+        if (Date != 0)
+        {
+            writer.I64(DateMark);
+            writer.U64(Date);
+        }
         writer.I64(Ticks);
     }
 }
