@@ -486,8 +486,7 @@ LIFE_BUGS = [
         (REGISTERS + "Expiry/AgeCatchUp.cs", "if (_waiting is null && context",
          "_waiting ??= BUG ? [] : null;\n        if (_waiting is null && context")]),
     ("life: damaged value stops", "a member stops at a damaged value, also when a refill needs its vote", [
-        (ENGINE + "Values/ValueRepair.cs", "node.Options.Members.Count) == 1;",
-         "node.Options.Members.Count) == 1 || BUG;")]),
+        (ENGINE + "Values/ValueFallback.cs", "IsAlone => Members == 1;", "IsAlone => Members == 1 || BUG;")]),
     ("life: age of a lease", "each new leader gives a lease its full time again", [
         (STORE + "Leases/LeaseKeeper.cs", "if (_term.HasInherited)", "if (_term.HasInherited && !BUG)")]),
     ("life: age of a session", "each new leader gives a ZooKeeper session its full time again", [

@@ -94,6 +94,8 @@ long_lives() {
   build_projects "$simulation" || return
   run_long_tests year "$simulation" &
   run_world lives 1 --seeds 32
+  run_world deadlines 1 --seeds 48
+  run_world lost-values 1 --seeds 48
   run_world three-copies 1 --seeds 48
   wait
 }

@@ -126,7 +126,9 @@ public sealed class KeyValueNode : INode
         {
             request.NameCaller();
         }
-        if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed) && TryAdmit(request) is { } admitted)
+        if (StoreWork.IsAlwaysLight(request.Command.Span, Figures.BytesUsed)
+            && !(Figures.CanMeetDamage && NeededValues.ExistFor(request.Command.Span))
+            && TryAdmit(request) is { } admitted)
         {
             Node.Submit(admitted);
         }
@@ -165,6 +167,9 @@ public sealed class KeyValueNode : INode
 
     /// <inheritdoc/>
     public void TransferLeadership(NodeId to) => Node.TransferLeadership(to);
+
+    /// <inheritdoc cref="Values.LostKeys"/>
+    internal IReadOnlyList<Storage.Values.ValueName> LostKeys => _service.LostKeys.All;
 
     /// <summary>See <see cref="SessionOwners.OpeningMax"/>.</summary>
     internal static int OpeningSessionsMax => SessionOwners.OpeningMax;

@@ -40,9 +40,6 @@ internal sealed class KeyValueService : StateMachineService
     private IdleRelease _release = null!;
     private ReleaseGate _gate = null!;
     private GateOpener _opener = null!;
-
-    /// <summary>Null without a log, as during a recovery, because no value may go without its name.</summary>
-    private ValueLoss? _loss;
     private IReadOnlyList<Alarm> _alarmsShown = [];
     private volatile PeerSpace _peers = new([], HasPredecessor: false);
     private int _room;
@@ -64,6 +61,8 @@ internal sealed class KeyValueService : StateMachineService
 
     /// <summary>The users and roles. Any thread may read them.</summary>
     public AccessState Access => Volatile.Read(ref _store)?.Access ?? AccessState.Initial;
+
+    public LostKeys LostKeys { get; } = new();
 
     /// <summary>The counters of the store, for metrics.</summary>
     public StoreFigures Figures { get; } = new();
@@ -117,7 +116,6 @@ internal sealed class KeyValueService : StateMachineService
         _release = new IdleRelease(SubmitAsRoot);
         _gate = ((StateMachineNode)host).Membership.Gate;
         _opener = new GateOpener(_gate, SubmitAsRoot, text => _observer?.RightEnds(text));
-        _loss = _observer is null ? null : new ValueLoss(SubmitAsRoot, _observer.ValueFileFailed);
         Readers = new SnapshotReaders(_options, host);
         Slices = new ReadSlices(read => ((StateMachineNode)host).Submit(read));
         Use((OrderedStore)state);
@@ -191,7 +189,8 @@ internal sealed class KeyValueService : StateMachineService
         _opener.Turn(now, _store.Access);
         var isLeader = _host.Status.Leader == _options.Self;
         _compactor.Turn(now, isLeader, _store);
-        _loss?.Turn(now, isLeader, _store);
+        LostKeys.Update(now, _store);
+        Figures.ShowFiles(_store);
         TurnQuota(now, isLeader);
         _abandoned.Turn(now, isLeader, _store.RaisedAlarms, ((StateMachineNode)_host).Membership);
         ShowAlarms();

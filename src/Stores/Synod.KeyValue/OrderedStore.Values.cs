@@ -27,6 +27,11 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
 
     long IFiledStateMachine.SnapshotAfterBytes => Math.Max(_values!.SnapshotBytesMin, FiledPerMemory * Size.UsedBytes);
 
+    IReadOnlyCollection<DamagedValue> IFiledStateMachine.Lost => _space.Values.Lost;
+
+    /// <summary>At least the number of damaged and lost values.</summary>
+    internal int MissingValues => _space.Values.Lost.Count + (Files?.Damaged.Count ?? 0);
+
     internal ValueFiles? Files => _space.Values.Files;
 
     internal bool HasFiledValues => _space.Values.Uses.Count > 0;
@@ -51,8 +56,7 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
 
     IFiledCursor IFiledStateMachine.OpenLocalSnapshot() => new LocalCursor(_space);
 
-    ReadOnlySpan<byte> IFiledStateMachine.Find(ValueName name) =>
-        VersionOf(name) is var number and not 0 ? _space.Values.Of(in _space.Versions[number]) : default;
+    ReadOnlySpan<byte> IFiledStateMachine.Find(ValueName name) => Find(name);
 
     bool IFiledStateMachine.Needs(DamagedValue value) => VersionOf(value) != 0;
 
@@ -64,38 +68,31 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
         }
     }
 
+    bool IFiledStateMachine.TryGiveUp(DamagedValue value)
+    {
+        if (Access.IsBehindGate && VersionOf(value) is var number and not 0)
+        {
+            _space.Values.SetLost(number, value.Name.Length, value.Name.Checksum);
+        }
+
+        return Access.IsBehindGate;
+    }
+
     void IValueFileUser.ReleaseFiles() => _space.Values.ReleaseFiles();
 
     /// <summary>Does a bounded amount of work on the files.</summary>
     /// <returns>When the next turn is due.</returns>
     internal Instant TurnFiles(Instant now) => _space.Values.Turn(now, CanReclaim);
 
-    /// <summary>The revision that has replaced a value: 0 while its key has it; null once it is reclaimed.</summary>
-    internal long? EndOf(DamagedValue value)
-    {
-        if (VersionOf(value) is not (not 0 and var damaged))
-        {
-            return null;
-        }
+    /// <inheritdoc cref="IFiledStateMachine.Find"/>
+    internal ReadOnlySpan<byte> Find(ValueName name) =>
+        VersionOf(name) is var number and not 0 ? _space.Values.Of(in _space.Versions[number]) : default;
 
-        var key = value.Name.Key.Span;
-        if (_space.FindNow(key) == damaged)
-        {
-            return 0;
-        }
-
-        var (last, end) = (value.Name.Revision, _space.Revision);
-        while (end - last > 1)
-        {
-            var middle = last + ((end - last) / 2);
-            (last, end) = _space.Find(key, middle) == damaged ? (middle, end) : (last, middle);
-        }
-
-        return end;
-    }
-
-    /// <summary>The lease of a key that exists.</summary>
-    internal long LeaseOf(ReadOnlySpan<byte> key) => KeyOf(_space.FindNow(key), withoutValue: true).Lease;
+    /// <summary>The keys whose present value is lost, or damaged and overdue.</summary>
+    internal IEnumerable<ValueName> KeysWithoutValue() => _space.Values.Lost
+        .Concat(Files?.Damaged.Where(static value => value.IsOverdue) ?? [])
+        .Where(value => VersionOf(value) is var number and not 0 && _space.FindNow(value.Name.Key.Span) == number)
+        .Select(static value => value.Name);
 
     /// <summary>The version whose value is still at the damaged place, or 0.</summary>
     private uint VersionOf(DamagedValue value) =>

@@ -53,6 +53,9 @@ public sealed partial class OrderedStore
             added.Value > 0 && WeightOfLease(added.Key) + added.Value > LeaseAdmission.WeightMax;
     }
 
+    /// <inheritdoc cref="NeededValues.Read(ReadOnlySpan{byte}, Versions.KeySpace)"/>
+    internal void ReadNeededValues(ReadOnlySpan<byte> command) => NeededValues.Read(command, _space);
+
     /// <summary>The ids of the leases that a caller may list, in no particular order.</summary>
     /// <returns>Null if the check of its rights takes too long for a node that refuses long writes.</returns>
     internal long[]? LeaseIdsFor(Rights rights)

@@ -264,7 +264,12 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
     /// <inheritdoc/>
     ISnapshotBuilder? IStateMachine.BuildFromSnapshot(byte formatVersion) =>
         formatVersion is GateSnapshotFormat or SnapshotFormat or FirstSnapshotFormat
-            ? new StoreInstaller(formatVersion == FirstSnapshotFormat) { Options = _values, Files = Files }
+            ? new StoreInstaller(formatVersion == FirstSnapshotFormat)
+            {
+                Options = _values,
+                Files = Files,
+                Present = this,
+            }
             : null;
 
     /// <summary>Opens a cursor like <see cref="OpenCursor"/> that reads in the order of revisions.</summary>

@@ -14,6 +14,7 @@ public sealed class StoreFigures
     private long _bytesUsed;
     private long _memoryUsed;
     private long _filesUsed;
+    private volatile bool _canMeetDamage;
 
     /// <summary>The current revision.</summary>
     public long Revision => Volatile.Read(ref _revision);
@@ -43,6 +44,9 @@ public sealed class StoreFigures
     internal StoreSize Used =>
         new(0, Volatile.Read(ref _memoryUsed), 0) { UsedFileBytes = Volatile.Read(ref _filesUsed) };
 
+    /// <summary>Whether a value is in a file, or is lost.</summary>
+    internal bool CanMeetDamage => _canMeetDamage;
+
     /// <summary>Updates the counters. The apply actor calls it.</summary>
     internal void Show(OrderedStore store)
     {
@@ -57,5 +61,9 @@ public sealed class StoreFigures
         Volatile.Write(ref _bytesUsed, size.TotalUsedBytes);
         Volatile.Write(ref _memoryUsed, size.UsedBytes);
         Volatile.Write(ref _filesUsed, size.UsedFileBytes);
+        ShowFiles(store);
     }
+
+    /// <summary>Values move to files between commands too.</summary>
+    internal void ShowFiles(OrderedStore store) => _canMeetDamage = store.HasFiledValues || store.MissingValues > 0;
 }

@@ -1,14 +1,18 @@
 using System.Text;
+using Synod.Contracts;
 using Synod.Coordination;
 using Synod.Engine.Lifecycle;
+using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
+using Synod.KeyValue.Requests;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
+using static System.StringComparison;
 using static Synod.Simulation.Tests.WholeNodeTests;
 
 namespace Synod.Simulation.Tests;
@@ -25,6 +29,7 @@ public sealed class PartialLossTests
     [Theory]
     [InlineData("read")]
     [InlineData("compared")]
+    [InlineData("compared later")]
     [InlineData("missing")]
     [InlineData("sent")]
     public void A_survivor_loses_only_its_damaged_value_and_can_be_saved_and_grow(string how) =>
@@ -47,7 +52,11 @@ public sealed class PartialLossTests
             {
                 await tools.ReadyAsync(await tools.AddAsync());
             }
-            if (how == "compared")
+            if (how == "compared later")
+            {
+                await BackUpAsync(tools, survivor);
+            }
+            if (how.StartsWith("compared", Ordinal))
             {
                 var outcome = await PlainWrites.CommandAsync(KeysOf(survivor), static writer =>
                 {
@@ -58,8 +67,7 @@ public sealed class PartialLossTests
                 Assert.NotNull(outcome);
                 Assert.True(survivor.Process!.Keys.Node.State.Store.Contains("equal"u8));
             }
-            await tools.RetryAsync(
-                "no backup", async () => await survivor.Process!.CallAsync(ClusterChanges.BackUpAsync) is not null);
+            await BackUpAsync(tools, survivor);
 
             Assert.Contains("the value of the key fragile at revision", log.ToString());
             await survivor.TerminateAsync();
@@ -68,7 +76,59 @@ public sealed class PartialLossTests
             var added = await tools.AddAsync();
             await tools.ReadyAsync(added);
             var store = added.Process!.Keys.Node.State.Store;
-            Assert.True(store.Contains("sound"u8) && store.Contains("last"u8) && !store.Contains("fragile"u8));
+            Assert.True(store.Contains("sound"u8) && store.Contains("last"u8) && store.Contains("fragile"u8));
+            await world.Routines.DelayAsync(3000);
+            var isNamed = added.Process!.Life.Checkup.Findings.Any(
+                static finding => finding.Check == "value_lost" && finding.Problem.Contains("fragile", Ordinal));
+            // A comparison brings the value into the journal, where a later search can find it.
+            Assert.True(isNamed || (how.StartsWith("compared", Ordinal) && store.MissingValues == 0));
+        });
+
+    [Fact]
+    public void A_value_comes_back_from_a_segment_that_no_start_replays() =>
+        Run(SeedWithValueFiles, [], static async (world, tools) =>
+        {
+            var survivor = await LeaveStoppedSurvivorAsync(world, tools, losesJournal: false);
+            var (name, at) = PlaceOf(survivor, Fragile);
+            survivor.Disk[StoreName.Keys].Rot(name, at, bits: 1);
+            tools.Start(survivor);
+            await tools.ReadyAsync(survivor);
+
+            await BackUpAsync(tools, survivor);
+
+            var store = survivor.Process!.Keys.Node.State.Store;
+            Assert.True(store.Contains("fragile"u8));
+            Assert.Equal(0, store.MissingValues);
+        });
+
+    /// <summary>In the log, such a write would hold up all later ones.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_write_that_needs_the_bytes_of_a_damaged_value_is_refused(bool keepsValue) =>
+        Run(SeedWithValueFiles, [], async (world, tools) =>
+        {
+            var survivor = await LeaveStoppedSurvivorAsync(world, tools);
+            var (name, at) = PlaceOf(survivor, Fragile);
+            survivor.Disk[StoreName.Keys].Rot(name, at, bits: 1);
+            tools.Start(survivor);
+            await tools.ReadyAsync(survivor);
+            var command = CommandWriter.Create(writer =>
+            {
+                writer.Txn(new TxnShape(1, 1, 0));
+                var target = keepsValue ? ComparisonTarget.Version : ComparisonTarget.Value;
+                writer.Compare(new() { Key = "fragile"u8, Target = target, Result = ComparisonResult.Greater });
+                writer.Put(new() { Key = "fragile"u8, KeepValue = keepsValue });
+            });
+
+            foreach (var expected in new[] { Failure.ValueDamaged, Failure.ValueLost })
+            {
+                var write = new RefusedWrite(command);
+                survivor.Process!.Keys.Service.Submit(write);
+                await world.Routines.DelayAsync(3000);
+                Assert.Equal(expected, write.Failure);
+            }
+            Assert.True(await PlainWrites.WriteAsync(KeysOf(survivor), "fragile", Fragile));
         });
 
     /// <summary>For example, another user owns the file after a copy.</summary>
@@ -155,8 +215,7 @@ public sealed class PartialLossTests
 
             tools.Start(survivor);
             await tools.ReadyAsync(survivor);
-            await tools.RetryAsync(
-                "no backup", async () => await survivor.Process!.CallAsync(ClusterChanges.BackUpAsync) is not null);
+            await BackUpAsync(tools, survivor);
 
             var created = ((StoreOutcome)put!).Revision;
             var holds = await PlainWrites.CommandAsync(KeysOf(survivor), writer =>
@@ -169,7 +228,8 @@ public sealed class PartialLossTests
             Assert.True(((TxnOutcome)holds!).Succeeded);
         });
 
-    private static async Task<NodeMachine> LeaveStoppedSurvivorAsync(NodeWorld world, OperatorTools tools)
+    private static async Task<NodeMachine> LeaveStoppedSurvivorAsync(
+        NodeWorld world, OperatorTools tools, bool losesJournal = true)
     {
         var survivor = tools.Members[0];
         foreach (var key in new[] { "fragile", "sound", "last" })
@@ -183,8 +243,26 @@ public sealed class PartialLossTests
         new OfflineTool(survivor).Recover();
         tools.Start(survivor);
         await tools.ReadyAsync(survivor);
+        if (losesJournal)
+        {
+            var backup = await survivor.Process!.CallAsync(ClusterChanges.BackUpAsync);
+            survivor.Stop();
+            world.Options.Founders = 1;
+            await tools.FoundAsync(founder => new OfflineTool(founder).Restore(backup!));
+        }
+        Assert.Equal(!losesJournal, IsInJournal(survivor));
         await survivor.TerminateAsync();
         return survivor;
+    }
+
+    private static Task BackUpAsync(OperatorTools tools, NodeMachine member) => tools.RetryAsync(
+        "no backup", async () => await member.Process!.CallAsync(ClusterChanges.BackUpAsync) is not null);
+
+    private static bool IsInJournal(NodeMachine member)
+    {
+        var files = member.Disk[StoreName.Keys];
+        return files.Names.Any(
+            name => name.StartsWith("journal-0", Ordinal) && files.Snapshot(name).AsSpan().IndexOf(Fragile) >= 0);
     }
 
     private static bool IsValueFile(string name) => name.StartsWith("values-", StringComparison.Ordinal);
@@ -199,4 +277,13 @@ public sealed class PartialLossTests
     private static byte[] ValueOf(string key) => Encoding.ASCII.GetBytes($"the long value of the key {key}, in a file");
 
     private static StoreAt KeysOf(NodeMachine member) => member.Process!.Find(StoreName.Keys)!;
+
+    private sealed class RefusedWrite(byte[] command) : WriteRequest(command)
+    {
+        public Failure? Failure { get; private set; }
+
+        public override void Applied(Outcome outcome, OrderedStore store) => Assert.Fail("The write has run.");
+
+        public override void Fail(Failure failure) => Failure = failure;
+    }
 }

@@ -86,6 +86,9 @@ internal sealed class NodeProcess : ILoggerFactory
         return NodeClients.AwaitAsync(this, end.Task);
     }
 
+    /// <inheritdoc cref="SimulatedProcess.SetWallClock"/>
+    public void SetWallClock() => _process.SetWallClock();
+
     /// <summary>Lets other members take the votes, while the node serves.</summary>
     public void TransferVotes() => _process.Run(() => _ = Life.TransferVotesAsync());
 

@@ -2,6 +2,7 @@ using Synod.Blobs;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Paxos;
+using Synod.Registers;
 using Synod.Simulation.Judges;
 using Synod.Simulation.Network;
 using Synod.Simulation.Nodes;
@@ -90,6 +91,10 @@ internal sealed class NodeWorld : IActorProcess
 
     /// <summary>Lets a judge watch the object store of each process.</summary>
     public Func<NodeMachine, BlobEnvironment, BlobEnvironment> TuneObjects { get; set; } = static (_, given) => given;
+
+    /// <summary>Lets a world change what the registers of each process get from their host.</summary>
+    public Func<SimulatedProcess, RegisterEnvironment, RegisterEnvironment> TuneRegisters { get; set; } =
+        static (_, given) => given;
 
     /// <summary>Gives each process further code of the product, before its node opens.</summary>
     public Func<NodeProcess, SimulatedProcess, IProcessHost>? CreateHost { get; set; }

@@ -114,7 +114,7 @@ internal sealed class NodeWorldOptions
     public SnapshotOptions Snapshots { get; init; }
 
     /// <summary>When the values of the keys move to files; null for the sizes of the product.</summary>
-    public ValueOptions? Values { get; }
+    public ValueOptions? Values { get; init; }
 
     public CheckpointOptions Checkpoints { get; }
 

@@ -29,6 +29,8 @@ internal static class WorldKinds
         AccessWorlds.Founding,
         SlownessWorlds.Slowness,
         PartialFaultWorlds.PartialFaults,
+        OutageWorlds.Deadlines,
+        OutageWorlds.LostValues,
         LifeWorlds.Lives,
         LifeWorlds.SlowLives,
         LifeWorlds.ThreeCopies,

@@ -76,6 +76,11 @@ internal static class EtcdErrors
         GrpcCode.Unavailable,
         "etcdserver: a value is damaged on this member, which fetches it from another; try again");
 
+    public static GrpcStatus ValueLost => new(
+        GrpcCode.DataLoss,
+        "etcdserver: a value is damaged, and no member has a copy; replace or delete the key that synod check names, "
+        + "and compact the history if the request needs that");
+
     public static GrpcStatus NotLeader => new(GrpcCode.FailedPrecondition, "etcdserver: not leader");
 
     /// <summary>The target of a leadership transfer is not a member.</summary>
@@ -144,6 +149,7 @@ internal static class EtcdErrors
         Failure.NotServing => ServerStopped,
         Failure.AnswerFailed => AnswerFailed,
         Failure.ValueDamaged => ValueDamaged,
+        Failure.ValueLost => ValueLost,
         Failure.NotMember => NotMember,
         Failure.NotAllowed => new(GrpcCode.PermissionDenied, "etcdserver: permission denied"),
         Failure.NotAuthenticated => Invalid("etcdserver: user name is empty"),

@@ -149,11 +149,11 @@ internal sealed class GrpcWatcher(
     /// <inheritdoc/>
     public override void End(WatchEnding ending, long compactedRevision)
     {
-        if (ending == WatchEnding.Stopped)
+        if (ending is WatchEnding.Stopped or WatchEnding.ValueLost)
         {
-            // The client creates its watchers again, on this member or another.
+            // After a stop, the client creates its watchers again, on this member or another.
             DropUnsent();
-            stream.End(EtcdErrors.ServerStopped);
+            stream.End(ending == WatchEnding.Stopped ? EtcdErrors.ServerStopped : EtcdErrors.ValueLost);
             return;
         }
         stream.WatcherEnded(this, ending switch

@@ -72,6 +72,7 @@ internal static class Reasons
         Failure.NoLeader => (false, Retry, "this server reaches no leader"),
         Failure.NotServing or Failure.NotMember => (false, Retry, "this server does not serve; use another one"),
         Failure.ValueDamaged => (false, Retry, "a value is damaged on this server, which fetches it from another"),
+        Failure.ValueLost => (false, Limit, "a value is lost; replace or delete the key that synod check names"),
         Failure.NoSpace => (false, Retry, "the store or the disk of this server is full"),
         Failure.LimitExceeded => (false, Limit, "a limit of the cluster is reached"),
         Failure.NotAllowed => (false, Denied, "the client may not do this"),

@@ -117,7 +117,7 @@ internal sealed class Subscription : Watcher
     public override void End(WatchEnding ending, long compactedRevision)
     {
         _connection.Ended(this);
-        if (ending == WatchEnding.Stopped)
+        if (ending is WatchEnding.Stopped or WatchEnding.ValueLost)
         {
             ReleaseMessage(); // Its revision can be incomplete.
             _connection.Close();

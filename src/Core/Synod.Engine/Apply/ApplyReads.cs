@@ -68,9 +68,10 @@ internal sealed class ApplyReads(NodeContext node, Slot recoveredUpTo)
         {
             request.Run(node.State.Machine);
         }
-        catch (DamagedValueException)
+        catch (DamagedValueException damage)
         {
-            request.Fail(Failure.ValueDamaged); // The repair reports the damage.
+            // The repair reports the damage.
+            request.Fail(damage.Value.IsLost ? Failure.ValueLost : Failure.ValueDamaged);
         }
         catch (InvariantViolatedException)
         {

@@ -301,7 +301,7 @@ public sealed class ReplicatedState(uint group, IStateMachine machine)
             {
                 outcome = Machine.Apply(AppliedUpTo, command, call.WantsOutcome);
             }
-            catch (DamagedValueException damage) when (!damage.Value.IsLost)
+            catch (DamagedValueException damage)
             {
                 (AppliedUpTo, _interrupted) = (new(AppliedUpTo.Number - 1), (call, command.ToArray(), damage.Value));
                 return new AppliedDecree(AppliedKind.Interrupted, call.Envelope, null, 0);

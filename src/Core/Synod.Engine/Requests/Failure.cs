@@ -55,4 +55,10 @@ public enum Failure
     /// retry can succeed.
     /// </summary>
     ValueDamaged,
+
+    /// <summary>
+    /// Not done: the request needs a value that is damaged, and no member has sent a copy. It fails until a client
+    /// replaces or deletes the key.
+    /// </summary>
+    ValueLost,
 }

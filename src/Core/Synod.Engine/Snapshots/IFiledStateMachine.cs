@@ -33,6 +33,9 @@ internal interface IFiledStateMachine : IStateMachine
     /// <summary>The bytes of files that justify a snapshot.</summary>
     long SnapshotAfterBytes { get; }
 
+    /// <summary>The values of which the state has only length and checksum.</summary>
+    IReadOnlyCollection<DamagedValue> Lost { get; }
+
     /// <summary>Gives the files to an empty state, and to all states that its builders make.</summary>
     void Use(ValueFiles files);
 
@@ -51,6 +54,10 @@ internal interface IFiledStateMachine : IStateMachine
 
     /// <summary>Takes the verified bytes of a damaged value, if the state still needs them.</summary>
     void Restore(DamagedValue value, byte[] bytes);
+
+    /// <summary>Moves a damaged value to <see cref="Lost"/>, so that snapshots no longer need its bytes.</summary>
+    /// <returns>False while a member may run a release that cannot read such a snapshot.</returns>
+    bool TryGiveUp(DamagedValue value);
 }
 
 /// <summary>A state, or its builder, that keeps files from being deleted.</summary>

@@ -15,8 +15,7 @@ internal sealed class ValueRepair(NodeContext node)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportEvery = TimeSpan.FromMinutes(1);
 
-    /// <summary>A new member that has a value sends it in less time.</summary>
-    private static readonly TimeSpan JoinerPatience = TimeSpan.FromSeconds(30);
+    private readonly ValueFallback _fallback = new(node);
 
     /// <summary>The value of the open request, or null.</summary>
     private DamagedValue? _asked;
@@ -25,14 +24,6 @@ internal sealed class ValueRepair(NodeContext node)
     /// <summary>The peer to ask; none for all. Further answers would only fill the links.</summary>
     private NodeId _source;
     private Instant? _reportAt;
-
-    /// <summary>Since when requests have brought no piece; null while none is open.</summary>
-    private Instant? _silentSince;
-
-    /// <summary>New members wait for a snapshot, and none can be sent while it needs a damaged value.</summary>
-    private bool HasOnlyJoiners => node.Members.List?.HasOnlyJoinersBeside(node.Options.Self) == true;
-
-    private bool IsAlone => (node.Members.List?.Members.Count ?? node.Options.Members.Count) == 1;
 
     /// <summary>Until then, the open request or its answer can be in the queue of a slow link.</summary>
     private Instant RepeatAt => _askedAt + Patience + (node.Members.List?.Members ?? [])
@@ -59,6 +50,18 @@ internal sealed class ValueRepair(NodeContext node)
             return Instant.Never;
         }
 
+        if (_fallback.IsSearching || (_fallback.IsAlone && files.Damaged.Count > 0))
+        {
+            _fallback.Turn(now, state, files);
+        }
+
+        if (_fallback.IsAlone)
+        {
+            files.Damaged.RemoveAll(value => value.Place.IsLost || !state.Needs(value));
+            _asked = null;
+            return files.Damaged.Exists(static value => !value.IsLost) ? now : Instant.Never;
+        }
+
         var awaited = node.State.Awaited is { } value && files.Damaged.Contains(value) ? value : null;
         if (_asked is null || now >= RepeatAt || (awaited is not null && awaited != _asked))
         {
@@ -67,11 +70,23 @@ internal sealed class ValueRepair(NodeContext node)
             AskForNext(now, state, files, awaited);
         }
 
-        return _asked is null ? Instant.Never : RepeatAt;
+        return _fallback.IsSearching ? now : _asked is null ? Instant.Never : RepeatAt;
     }
 
     private void AskForNext(Instant now, IFiledStateMachine state, ValueFiles files, DamagedValue? awaited)
     {
+        if (files.Damaged.Count > 0)
+        {
+            _fallback.Turn(now, state, files);
+        }
+
+        if (state.Lost.Count > 0)
+        {
+            // A member that was away can still have one of them.
+            var room = ValueFiles.DamagedMax - files.Damaged.Count;
+            files.Damaged.AddRange([.. state.Lost.Except(files.Damaged).Take(room)]);
+        }
+
         while (files.Damaged is [var first, ..] && !state.Needs(first))
         {
             files.Damaged.RemoveAt(0);
@@ -79,7 +94,9 @@ internal sealed class ValueRepair(NodeContext node)
 
         if (files.Damaged.Count == 0)
         {
-            (_asked, _source, _silentSince) = (null, NodeId.None, null);
+            _asked = null;
+            _source = NodeId.None;
+            _fallback.EndSilence();
             if (_reportAt is not null)
             {
                 files.Report?.Invoke("no damaged value is left");
@@ -89,19 +106,11 @@ internal sealed class ValueRepair(NodeContext node)
             return;
         }
 
-        _silentSince ??= now;
-        if (IsAlone || (HasOnlyJoiners && now - _silentSince >= JoinerPatience))
-        {
-            (_asked, _source, _silentSince, _reportAt) = (null, NodeId.None, null, null);
-            files.GiveUp();
-            return;
-        }
-
-        var value = awaited ?? files.Damaged[0];
+        var value = awaited is not null && files.Damaged.Contains(awaited) ? awaited : files.Damaged[0];
         files.Damaged.Remove(value);
         files.Damaged.Add(value); // A value that no peer has must not hold up the others.
         // A snapshot costs much more than a value, so only a repeated request allows it.
-        Ask(now, value, awaited is not null && awaited == _asked ? node.State.AppliedUpTo.Next : Slot.Zero);
+        Ask(now, value, awaited == value && awaited == _asked ? node.State.AppliedUpTo.Next : Slot.Zero);
         if (_reportAt is null || now >= _reportAt.Value)
         {
             _reportAt = now + ReportEvery;
@@ -127,7 +136,8 @@ internal sealed class ValueRepair(NodeContext node)
             return;
         }
 
-        (_source, _silentSince) = (from, null);
+        _source = from;
+        _fallback.EndSilence();
         if (value.Add(packet.Piece.Span) is { } bytes)
         {
             state.Restore(value, bytes);
@@ -148,7 +158,17 @@ internal sealed class ValueRepair(NodeContext node)
             var piece = value.Slice(packet.Offset, Math.Min(value.Length - packet.Offset, ValuePacket.PieceBytesMax));
             node.Queues.ValuesOut.TryPost(request with { Packet = packet with { Piece = piece.ToArray() } });
         }
-        else if (packet.StalledAt != Slot.Zero && node.State.AppliedUpTo >= packet.StalledAt)
+        else
+        {
+            Refuse(request);
+        }
+    }
+
+    private void Refuse(in ValueMessage request)
+    {
+        var packet = request.Packet;
+        node.State.Filed?.Files?.Damaged.Find(value => value.Name.Is(packet.Name))?.LackedBy.Add(request.Peer);
+        if (packet.StalledAt != Slot.Zero && node.State.AppliedUpTo >= packet.StalledAt)
         {
             node.Queues.ValuesOut.TryPost(request with { NeedsSnapshot = true });
         }

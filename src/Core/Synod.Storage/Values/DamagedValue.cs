@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Synod.Contracts;
+using Synod.Paxos;
 
 namespace Synod.Storage.Values;
 
@@ -19,11 +20,14 @@ internal readonly struct ValueName(ReadOnlyMemory<byte> key, long revision, int 
     /// <summary>The CRC-32C of the value.</summary>
     public uint Checksum => checksum;
 
+    /// <summary>The key for a terminal, escaped like the path of a URL.</summary>
+    public string KeyText =>
+        Uri.EscapeDataString(Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, LoggedKeyBytesMax)]))
+            .Replace("%2F", "/", StringComparison.Ordinal);
+
     /// <summary>The key and the revision, for a line of the log.</summary>
-    public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{Uri.EscapeDataString(Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, LoggedKeyBytesMax)]))} at "
-        + $"revision {revision}");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{KeyText} at revision {revision}");
 
     public bool Is(in ValueName other) =>
         (revision, length, checksum) == (other.Revision, other.Length, other.Checksum)
@@ -42,11 +46,17 @@ internal sealed class DamagedValue(ValueName name, ValuePlace place, string dama
     /// <summary>The finding, for the operator.</summary>
     public string Damage => damage;
 
-    /// <summary>Whether the node has given the value up. No command waits for it any more.</summary>
+    /// <summary>Whether no copy is expected any more. A test for equality then uses length and checksum.</summary>
     public bool IsLost { get; set; }
 
-    /// <summary>Whether the log has named the loss.</summary>
-    public bool IsNamed { get; set; }
+    /// <summary>Whether a <see cref="JournalSearch"/> has looked for it.</summary>
+    public bool WasSought { get; set; }
+
+    /// <summary>Whether neither the journal nor a peer has brought it in time.</summary>
+    public bool IsOverdue { get; set; }
+
+    /// <summary>The peers that have asked for it, and so lack it too.</summary>
+    public SortedSet<NodeId> LackedBy => field ??= [];
 
     /// <summary>The offset of the next piece.</summary>
     public int Received { get; private set; }
@@ -63,10 +73,7 @@ internal sealed class DamagedValue(ValueName name, ValuePlace place, string dama
 
 /// <summary>A read has met a damaged value. The state is unchanged, and the node continues.</summary>
 internal sealed class DamagedValueException(DamagedValue value)
-    : StateStorageException(
-        $"A stored value is damaged: {value.Damage}."
-        + (value.IsLost ? $" A write needs the key {value.Name}, and no member has it. Restore a backup." : ""),
-        isTemporary: false)
+    : StateStorageException($"A stored value is damaged: {value.Damage}.", isTemporary: false)
 {
     public DamagedValue Value => value;
 }

@@ -14,7 +14,7 @@ internal sealed class ValueFiles
     private const int DeletionsMax = 4;
 
     /// <summary>Further damaged values replace older ones, which a later read finds again.</summary>
-    private const int DamagedMax = 4096;
+    public const int DamagedMax = 4096;
 
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(1);
@@ -72,9 +72,6 @@ internal sealed class ValueFiles
     /// <summary>The values that reads have found damaged, the newest first. Their repair removes them.</summary>
     public List<DamagedValue> Damaged { get; } = [];
 
-    /// <summary>The damaged values that were given up, until the state no longer has them.</summary>
-    public List<DamagedValue> Lost { get; } = [];
-
     /// <summary>The bytes of the files that only snapshots need, as of the last second.</summary>
     public long RetainedBytes { get; private set; }
 
@@ -110,7 +107,7 @@ internal sealed class ValueFiles
 
         if (_reader.Has(place) is null)
         {
-            // Otherwise wrong permissions would delete all keys of an intact file.
+            // Otherwise wrong permissions would give up all values of an intact file.
             throw new StateStorageException(
                 $"{damage}. Make the file readable, or delete it to give up its values.", isTemporary: false);
         }
@@ -155,11 +152,17 @@ internal sealed class ValueFiles
         return _reader.Read(place.File, place.Offset + offset, into) is null;
     }
 
-    /// <summary>Moves the damaged values to <see cref="Lost"/>, because no peer can send them.</summary>
-    /// <exception cref="StateStorageException">The next start may find such a value again.</exception>
-    public void GiveUp()
+    /// <exception cref="IOException">The directory cannot be listed.</exception>
+    public JournalSearch SearchJournal(IReadOnlyList<DamagedValue> values) => new(_disk, values);
+
+    /// <summary>Whether the bytes of a value are wrong or missing. An error of the disk can pass.</summary>
+    public bool IsGone(DamagedValue value) => _reader.Has(value.Place) == false;
+
+    /// <summary>Stops a node without peers if its next start may find a damaged value again.</summary>
+    /// <exception cref="StateStorageException">It may.</exception>
+    public void StopIfStartMayRepair()
     {
-        var recent = Damaged.FindAll(value => MayReturn(value.Place));
+        var recent = Damaged.FindAll(value => !value.IsLost && MayReturn(value.Place));
         if (recent.Count > 0)
         {
             // A start reads no values, so without a mark it would accept such a file again.
@@ -176,10 +179,6 @@ internal sealed class ValueFiles
                 $"A stored value is damaged: {recent[0].Damage}. The cluster has no other member. Start the node "
                 + "again: it restores the value from its journal, or names it as lost.", isTemporary: false);
         }
-
-        Damaged.ForEach(static value => value.IsLost = true);
-        Lost.AddRange(Damaged.Take(DamagedMax - Lost.Count)); // A later read finds the others again.
-        Damaged.Clear();
     }
 
     /// <summary>Returns memory for the next file. No file may be in progress.</summary>
@@ -331,7 +330,7 @@ internal sealed class ValueFiles
     private DamagedValue NoteDamage(ValuePlace place, ReadOnlySpan<byte> key, long revision, string damage)
     {
         _files[place.File].NoteDamagedValue();
-        if (Lost.Concat(Damaged).FirstOrDefault(known => known.Place == place) is not { } value)
+        if (Damaged.Find(known => known.Place == place) is not { } value)
         {
             value = new(new ValueName(key.ToArray(), revision, place.Length, place.Checksum), place, damage);
             Damaged.Insert(0, value);

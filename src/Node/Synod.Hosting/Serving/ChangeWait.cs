@@ -83,7 +83,12 @@ internal sealed class ChangeWait(INode node, TimeProvider time) : WatchStream, I
             }
             else
             {
-                wait.End(ending == WatchEnding.Stopped ? Failure.NotServing : Failure.LimitExceeded);
+                wait.End(ending switch
+                {
+                    WatchEnding.Stopped => Failure.NotServing,
+                    WatchEnding.ValueLost => Failure.ValueLost,
+                    _ => Failure.LimitExceeded,
+                });
             }
         }
     }

@@ -27,7 +27,7 @@ internal enum RecordKind : byte
     /// <summary>Why the member has given up. Nothing follows.</summary>
     Failure = 4,
 
-    /// <summary>The name of an object whose content no member had. Earlier releases pass over it.</summary>
+    /// <summary>The name of an object or key whose content no member had. Earlier releases pass over it.</summary>
     Loss = 11,
 }
 

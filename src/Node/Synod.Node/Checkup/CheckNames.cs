@@ -10,6 +10,6 @@ internal static class CheckNames
         "disk_full", "disk_slow", "disk_space", "disk_stalled", "down", "drained", "duplicate", "few_voters",
         "founding", "incomplete", "link_blocked", "memory", "no_backup", "no_link", "no_tls", "no_users",
         "open_files", "quota", "right_ends", "slow", "state_unusable", "stopped", "unavailable", "unchecked",
-        "unproved", "versions",
+        "unproved", "value_lost", "versions",
     ];
 }

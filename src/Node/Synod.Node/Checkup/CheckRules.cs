@@ -26,8 +26,8 @@ internal static class CheckRules
         var reported = cluster.Members.Where(static member => member.Facts is not null).ToList();
         IEnumerable<Finding> all =
         [
-            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfStates(reported), .. OfSize(cluster),
-            .. OfDuplicates(cluster), .. Warnings(cluster.Members),
+            .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfLostKeys(reported), .. OfStates(reported),
+            .. OfSize(cluster), .. OfDuplicates(cluster), .. Warnings(cluster.Members),
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
@@ -92,6 +92,14 @@ internal static class CheckRules
             "duplicate", each.Member.ToString(),
             $"its address is {each.Member.PeerUrl}, but a second process was started as this member at {each.WaitsAt}",
             "Stop the second process. A further member needs synod member add and an empty data directory.");
+
+    private static IEnumerable<Finding> OfLostKeys(List<CheckedMember> reported) =>
+        from member in reported
+        let keys = member.Facts!.Upkeep.LostKeys
+        where keys.Length > 0
+        select new Finding(
+            "value_lost", member.Name, $"no member has sent it a sound value for these keys: {keys}",
+            "Start all members. If the finding stays, write each key again or delete it, and replace the disk.");
 
     /// <summary>Such a member still stores and votes, so it is ready and weakens no store.</summary>
     private static IEnumerable<Finding> OfStates(List<CheckedMember> reported) =>

@@ -13,6 +13,8 @@ namespace Synod.Node.Checkup;
 /// </summary>
 internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeHealth health, TimeOfDay time)
 {
+    private const int NamedKeysMax = 5;
+
     private readonly StateMachineNode _keys = context.Keys.Node;
 
     /// <summary>The members whose clocks the log has named. Only <see cref="LogClocks"/> uses it.</summary>
@@ -59,7 +61,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
 
     public Outlook Outlook => Outlook.Of(Members(HostFacts()), context.Machine.Time.GetUtcNow());
 
-    public MemberFacts OwnFacts() => HostFacts() with
+    public MemberFacts OwnFacts() => WithLostKeys(HostFacts()) with
     {
         CouldFoundCluster = health.CanFoundAgain,
         StateProblem = StateProblem() ?? "",
@@ -110,6 +112,18 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         meter.CreateObservableGauge(
             "synod_backup_failing", () => HostFacts().Upkeep.BackupProblem.Length > 0 ? 1L : 0,
             description: "1 while the scheduled backups of this member fail.");
+    }
+
+    private MemberFacts WithLostKeys(MemberFacts facts)
+    {
+        var lost = context.Keys.Service.LostKeys;
+        if (lost.Count == 0)
+        {
+            return facts;
+        }
+        var named = string.Join(", ", lost.Take(NamedKeysMax).Select(static name => name.KeyText));
+        var text = lost.Count > NamedKeysMax ? FormattableString.Invariant($"{lost.Count} in all, as {named}") : named;
+        return facts with { Upkeep = facts.Upkeep with { LostKeys = text } };
     }
 
     private IEnumerable<Measurement<long>> MeasureBackupAge() => Backup.AgeSeconds is { } age ? [new(age)] : [];

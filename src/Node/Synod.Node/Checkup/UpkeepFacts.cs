@@ -24,4 +24,7 @@ internal sealed record UpkeepFacts
 
     /// <summary>The private key of a trusted authority, if the member can read it; otherwise empty.</summary>
     public string AuthorityKeyFile { get; init; } = "";
+
+    /// <summary>Names the first keys whose values it lacks, and counts the others; empty if there are none.</summary>
+    public string LostKeys { get; init; } = "";
 }

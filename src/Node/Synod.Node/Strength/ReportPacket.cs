@@ -69,6 +69,7 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
         BackupAgeMax = Time(ref r),
         BackupProblem = r.Text(),
         AuthorityKeyFile = r.Text(),
+        LostKeys = r.Text(),
     };
 
     private static void Write(ByteWriter writer, UpkeepFacts facts)
@@ -78,6 +79,7 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
         Write(writer, facts.BackupAgeMax);
         Write(writer, facts.BackupProblem);
         Write(writer, facts.AuthorityKeyFile);
+        Write(writer, facts.LostKeys);
     }
 
     private static CopyReport ReadCopy(ref ByteReader r) =>

@@ -111,9 +111,9 @@ internal sealed class SnapshotReaders(NodeOptions options, IServiceHost host)
             }
             return true;
         }
-        catch (DamagedValueException)
+        catch (DamagedValueException damage)
         {
-            reader.Stream.Fail(Failure.ValueDamaged);
+            reader.Stream.Fail(damage.Value.IsLost ? Failure.ValueLost : Failure.ValueDamaged);
             return false;
         }
     }

@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.KeyValue.Values;
 using Synod.KeyValue.Versions;
-using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Reads;
 
@@ -13,13 +12,13 @@ public readonly ref struct KeyValueView
 {
     /// <summary>The value, or its place in <see cref="_files"/>.</summary>
     private readonly ReadOnlySpan<byte> _value;
-    private readonly ValueFiles? _files;
+    private readonly ValueTable? _files;
 
     internal KeyValueView(KeySpace space, in VersionRecord version, bool withoutValue = false)
     {
         Key = space.Bytes[version.Key];
         _value = withoutValue ? default : space.Bytes[version.Value];
-        _files = version.IsInFile && !withoutValue ? space.Values.Files : null;
+        _files = version.IsInFile && !withoutValue ? space.Values : null;
         (ModRevision, CreateRevision, Version, Lease) = space.Versions.NumbersOf(in version);
     }
 
@@ -54,7 +53,8 @@ public readonly ref struct KeyValueView
         {
             _value.Slice(offset, into.Length).CopyTo(into);
         }
-        else if (!_files.TryReadPart(ValueTable.PlaceIn(_value), offset, into))
+        else if (ValueTable.PlaceIn(_value) is var place
+            && (place.IsLost || !_files.Files!.TryReadPart(place, offset, into)))
         {
             Value.Slice(offset, into.Length).CopyTo(into); // It reports the damage, if that lasts.
         }

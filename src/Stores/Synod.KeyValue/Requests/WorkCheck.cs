@@ -25,6 +25,10 @@ internal sealed class WorkCheck(StateMachineNode node, WriteRequest write, Lease
     {
         var store = (OrderedStore)state;
         var error = store.CheckWork(write.Command.Span, out var attached);
+        if (error == StoreError.None)
+        {
+            store.ReadNeededValues(write.Command.Span); // Damage fails this check, and with it the write.
+        }
         if (error != StoreError.None && write.Client is not null)
         {
             node.Submit(new NumberedRefusal(write, error) { Client = write.Client });

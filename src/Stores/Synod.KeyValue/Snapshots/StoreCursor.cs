@@ -51,6 +51,9 @@ public sealed class StoreCursor : ISnapshotCursor
     /// <summary>The most versions that the cursor looks at for one slice, whether it writes them or not.</summary>
     public const int VisitsPerSlice = 8192;
 
+    /// <summary>Stands for the length of a lost value. Its length and checksum follow. It needs format 9.</summary>
+    internal const uint LostMark = uint.MaxValue;
+
     private const int PreloadedKeys = 32;
 
     private readonly KeySpace _space;
@@ -243,7 +246,13 @@ public sealed class StoreCursor : ISnapshotCursor
 
     private void WriteValue(ByteWriter into, in VersionRecord record)
     {
-        if (!record.IsInFile || _local is null || !_local.TryOmit(into, _space.Values.PlaceOf(in record)))
+        if (record.IsInFile && _space.Values.PlaceOf(in record) is { IsLost: true } lost)
+        {
+            into.U32(LostMark);
+            into.U32((uint)lost.Length);
+            into.U32(lost.Checksum);
+        }
+        else if (!record.IsInFile || _local is null || !_local.TryOmit(into, _space.Values.PlaceOf(in record)))
         {
             into.Bytes(_space.Values.Of(in record));
         }

@@ -38,6 +38,9 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
 
     internal ValueFiles? Files { get; init; }
 
+    /// <summary>The store that the new one replaces. It can have the last copy of a value.</summary>
+    internal OrderedStore? Present { get; init; }
+
     /// <summary>Installs the next slice.</summary>
     /// <returns>Null, or a description of the damage.</returns>
     public string? Take(ReadOnlyMemory<byte> slice) => ((IFiledBuilder)this).Take(slice, []);
@@ -165,9 +168,17 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
         return true;
     }
 
-    /// <summary>Reads a value. An omitted one is empty, and has a place.</summary>
+    /// <summary>Reads a value. An omitted or lost one is empty, and has a place.</summary>
     private ReadOnlySpan<byte> ReadValue(scoped ref ByteReader reader, out ValuePlace? place)
     {
+        var ahead = reader;
+        if (ahead.U32() == StoreCursor.LostMark)
+        {
+            reader.Skip(sizeof(uint));
+            place = new ValuePlace(ValuePlace.NoFile, 0, (int)reader.U32(), reader.U32());
+            return place.Value.Length is > 0 and <= SlabRef.LengthMax ? default : reader.Bad().Span;
+        }
+
         if (_nextOmitted == _omitted.Count || _omitted[_nextOmitted].Position != reader.Position + sizeof(uint))
         {
             place = null;
@@ -180,12 +191,34 @@ public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilde
 
     private bool TakePlace(ValuePlace? omitted)
     {
-        if (omitted is { } place && (_damage = Files!.Examine(place, out var file)) is null)
+        if (omitted is { IsLost: true } lost)
+        {
+            TakeLost(_space.LastInstalled, lost);
+        }
+        else if (omitted is { } place && (_damage = Files!.Examine(place, out var file)) is null)
         {
             _space.Values.MoveToFile(_space.LastInstalled, file!, place);
         }
 
         return _damage is null;
+    }
+
+    private void TakeLost(uint number, ValuePlace lost)
+    {
+        _space.Values.SetLost(number, lost.Length, lost.Checksum);
+        var name = new ValueName(
+            _space.KeyOf(number).ToArray(), _space.Versions[number].ModRevision, lost.Length, lost.Checksum);
+        try
+        {
+            if (Present is not null && Present.Find(name) is { IsEmpty: false } copy)
+            {
+                _space.Values.MoveToMemory(number, copy.ToArray());
+            }
+        }
+        catch (DamagedValueException)
+        {
+            // This member lacks the value too, so it stays lost.
+        }
     }
 
     private bool TakeAlarms(ref ByteReader reader)

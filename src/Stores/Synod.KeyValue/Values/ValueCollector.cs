@@ -46,7 +46,7 @@ internal sealed class ValueCollector(ValueTable values, VersionTable versions, V
         for (var (visits, bytes) = (0, 0); visits < VersionsPerTurn && bytes < BytesPerTurn && _next != 0; visits++)
         {
             ref var record = ref versions[_next];
-            if (record.IsInFile && values.UseOf(in record).IsCollected)
+            if (record.IsInFile && values.UseOf(in record) is { IsCollected: true })
             {
                 bytes += values.LengthOf(in record);
                 try

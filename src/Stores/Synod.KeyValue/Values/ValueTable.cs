@@ -25,6 +25,9 @@ internal sealed class FileUse(ValueFile file)
 internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
 {
     private readonly SortedList<uint, FileUse> _uses = [];
+
+    /// <summary>By the number of the version, which is also the offset of its place.</summary>
+    private readonly SortedDictionary<uint, DamagedValue> _lost = [];
     private int _filedMin = int.MaxValue;
     private ValueWriter? _writer;
     private ValueCollector? _collector;
@@ -34,6 +37,9 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
 
     /// <summary>The files that have values of this store, in the order of their numbers.</summary>
     public IList<FileUse> Uses => _uses.Values;
+
+    /// <summary>The values of which only length and checksum are left.</summary>
+    public IReadOnlyCollection<DamagedValue> Lost => _lost.Values;
 
     /// <summary>The bytes of the values that are in files.</summary>
     public long FiledBytes { get; private set; }
@@ -69,7 +75,12 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
 
     public ValuePlace PlaceOf(in VersionRecord record) => PlaceIn(bytes[record.Value]);
 
-    public FileUse UseOf(in VersionRecord record) => _uses[PlaceOf(in record).File];
+    /// <summary>Returns null for a lost value.</summary>
+    public FileUse? UseOf(in VersionRecord record) => _uses.GetValueOrDefault(PlaceOf(in record).File);
+
+    /// <inheritdoc cref="ValueFiles.Read"/>
+    public byte[] Read(in ValuePlace place, scoped ReadOnlySpan<byte> key, long revision) =>
+        place.IsLost ? throw new DamagedValueException(_lost[(uint)place.Offset]) : Files!.Read(place, key, revision);
 
     /// <summary>Whether a value is in memory, and long enough for a file.</summary>
     public bool AwaitsFile(in VersionRecord record) => record.Value.Length >= _filedMin && !record.IsInFile;
@@ -97,10 +108,17 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
 
         use.LiveBytes += place.Length;
         FiledBytes += place.Length;
-        Free(number);
+        SetPlace(number, place);
+    }
+
+    /// <summary>Keeps only the length and the checksum of a version's value. Each read of it throws.</summary>
+    public void SetLost(uint number, int length, uint checksum)
+    {
+        var place = new ValuePlace(ValuePlace.NoFile, (int)number, length, checksum);
+        SetPlace(number, place);
         ref var record = ref versions[number];
-        record.Value = bytes.Store(MemoryMarshal.AsBytes(new ReadOnlySpan<ValuePlace>(in place)));
-        record.IsInFile = true;
+        var name = new ValueName(bytes[record.Key].ToArray(), record.ModRevision, length, checksum);
+        _lost[number] = new DamagedValue(name, place, "a value is lost") { IsLost = true };
     }
 
     /// <summary>Reads a value back, so that it is written to a new file.</summary>
@@ -163,11 +181,24 @@ internal sealed class ValueTable(ByteSlabs bytes, VersionTable versions)
         _writer?.EndFile();
     }
 
-    private byte[] Read(in VersionRecord record) =>
-        Files!.Read(PlaceOf(in record), bytes[record.Key], record.ModRevision);
+    private byte[] Read(in VersionRecord record) => Read(PlaceOf(in record), bytes[record.Key], record.ModRevision);
+
+    private void SetPlace(uint number, ValuePlace place)
+    {
+        Free(number);
+        ref var record = ref versions[number];
+        record.Value = bytes.Store(MemoryMarshal.AsBytes(new ReadOnlySpan<ValuePlace>(in place)));
+        record.IsInFile = true;
+    }
 
     private void Leave(in ValuePlace place)
     {
+        if (place.IsLost)
+        {
+            _lost.Remove((uint)place.Offset);
+            return;
+        }
+
         var use = _uses[place.File];
         use.LiveBytes -= place.Length;
         FiledBytes -= place.Length;

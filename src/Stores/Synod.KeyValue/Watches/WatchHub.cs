@@ -203,13 +203,13 @@ public sealed partial class WatchHub
             watcher.Take(e);
             return true;
         }
-        catch (DamagedValueException)
+        catch (DamagedValueException damage)
         {
             var stream = watcher.Stream;
             while (stream.Watchers is [.., var last])
             {
                 last.IsInRun = false;
-                Cut(last, WatchEnding.Stopped, 0);
+                Cut(last, damage.Value.IsLost ? WatchEnding.ValueLost : WatchEnding.Stopped, 0);
             }
             Remove(stream);
             stream.IsCut = true;

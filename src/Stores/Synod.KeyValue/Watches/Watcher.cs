@@ -25,6 +25,9 @@ public enum WatchEnding
 
     /// <summary>The client may not read the keys.</summary>
     NotAllowed,
+
+    /// <summary>Like <see cref="Stopped"/>, but the value is lost, so a new stream would end here too.</summary>
+    ValueLost,
 }
 
 /// <summary>

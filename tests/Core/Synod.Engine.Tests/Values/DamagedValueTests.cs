@@ -30,7 +30,7 @@ public sealed class DamagedValueTests
 
         Assert.Equal(Failure.AnswerFailed, failure);
         var files = node.Life.Node.State.Store.Files!;
-        node.Life.RunUntil("the value is given up", () => files.Lost.Count == 1);
+        node.Life.RunUntil("the value is given up", () => files.Damaged is [{ IsLost: true }]);
         Assert.Null(node.Life.Node.Fault);
         node.Restart();
         Assert.Equal(1000, node.Life.Node.State.Store.KeyCount);
@@ -49,6 +49,7 @@ public sealed class DamagedValueTests
             static w => w.Put(new PutOperation { Key = Key(0), Value = [1], WantPrevious = true }));
 
         Assert.Equal(Failure.AnswerFailed, failure);
+        node.Life.RunUntil("the node stops", () => node.Life.Node.Fault is not null);
         Assert.IsType<StateStorageException>(node.Life.Node.FaultCause);
         Assert.True(Assert.Throws<JournalRefusedException>(node.Restart).IsDamage);
     }

@@ -28,6 +28,7 @@ public sealed class CheckRulesTests
     [InlineData("certificate_refused", "n3.crt is wrong")]
     [InlineData("disk_slow", "250 ms")]
     [InlineData("disk_damaged", ": 2")]
+    [InlineData("value_lost", "keys: cards/7")]
     [InlineData("quota", "80 % of the quota of the keys (8.0 of 10.0 MiB)")]
     [InlineData("disk_space", "95 % of the inodes")]
     [InlineData("memory", "the store registers")]
@@ -43,6 +44,7 @@ public sealed class CheckRulesTests
             "certificate_refused" => SoundFacts with { CertificateProblem = "n3.crt is wrong." },
             "disk_slow" => SoundFacts with { WriteTime = TimeSpan.FromMilliseconds(250) },
             "disk_damaged" => SoundFacts with { DamagedFiles = 2 },
+            "value_lost" => SoundFacts with { Upkeep = SoundFacts.Upkeep with { LostKeys = "cards/7" } },
             "quota" => SoundFacts with { Limits = [new(LimitKind.Quota, 8 << 20, 10 << 20)] },
             "disk_space" => SoundFacts with { Limits = [new(LimitKind.Inodes, 95, 100)] },
             "memory" => SoundFacts with { Limits = [new(LimitKind.StoreMemory, 9, 10, "registers")] },

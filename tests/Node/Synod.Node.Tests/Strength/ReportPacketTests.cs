@@ -28,6 +28,7 @@ public sealed class ReportPacketTests
                 BackupAgeMax = TimeSpan.FromHours(1),
                 BackupProblem = "d",
                 AuthorityKeyFile = "e",
+                LostKeys = "f",
             },
             Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],
         },

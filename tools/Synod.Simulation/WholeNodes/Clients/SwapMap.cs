@@ -39,12 +39,19 @@ internal sealed class SwapFunction : IChangeFunction
     /// <summary>No swap has this key.</summary>
     private const byte SetMark = byte.MaxValue;
 
+    /// <summary>The change that writes nothing, and whose outcome is the payload.</summary>
+    public static byte[] Exists { get; } = [SetMark];
+
     /// <summary>The change that sets a register. A time to live of zero stands for none.</summary>
     public static byte[] Set(ReadOnlySpan<byte> payload, TimeSpan timeToLive) =>
         [SetMark, .. BitConverter.GetBytes(timeToLive.Ticks), .. payload];
 
     public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
     {
+        if (change is [SetMark])
+        {
+            return new ChangeResult { Outcome = current.Payload.GetValueOrDefault().ToArray() };
+        }
         if (change[0] == SetMark)
         {
             var timeToLive = new TimeSpan(BitConverter.ToInt64(change[1..]));

@@ -47,6 +47,10 @@ internal sealed class Calendar(NodeWorld world)
             var time = _appointments.Where(each => each > Now).Append(end).Min() - Now;
             _skipped += time;
             world.Scheduler.Skip(time);
+            foreach (var machine in world.Machines)
+            {
+                machine.Process?.SetWallClock(); // Otherwise the next restart would move it by the drift of a day.
+            }
             await world.Routines.DelayAsync(1); // The routines take the new time in their next turn.
             await world.Routines.DelayAsync(Now < end ? Pause : TimeSpan.Zero);
         }

@@ -2,6 +2,7 @@ using Synod.Blobs;
 using Synod.Contracts;
 using Synod.Node.Machines;
 using Synod.Paxos;
+using Synod.Registers;
 using Synod.Simulation.WholeNodes.Files;
 using Synod.Storage.Disks;
 
@@ -10,6 +11,8 @@ namespace Synod.Simulation.WholeNodes.Machines;
 /// <summary>One process on a simulated machine, as the code of a node sees it.</summary>
 internal abstract class SimulatedProcess : Machine
 {
+    private static readonly DateTimeOffset WorldOrigin = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     protected SimulatedProcess(NodeMachine host)
     {
         Host = host;
@@ -32,13 +35,20 @@ internal abstract class SimulatedProcess : Machine
     public IActor? CurrentActor { get; set; }
 
     /// <summary>The reading of the wall clock when <see cref="Machine.Now"/> was zero.</summary>
-    protected DateTimeOffset Origin { get; init; } = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    protected DateTimeOffset Origin { get; set; } = WorldOrigin;
 
     public override ulong NextRandom() => Host.Chance.Next();
 
-    public override T Tune<T>(T options) => (T)(options is BlobEnvironment objects
-        ? Host.World.TuneObjects(Host, objects)
-        : Host.World.Options.Tune(options!, Host.World.Bug));
+    public override T Tune<T>(T options) => (T)(options switch
+    {
+        BlobEnvironment objects => Host.World.TuneObjects(Host, objects),
+        RegisterEnvironment registers =>
+            Host.World.Options.Tune(Host.World.TuneRegisters(this, registers), Host.World.Bug),
+        _ => Host.World.Options.Tune(options!, Host.World.Bug),
+    });
+
+    /// <summary>Removes the drift from the wall clock, as NTP does.</summary>
+    public void SetWallClock() => Origin = WorldOrigin + (Host.World.Scheduler.Now - Now);
 
     /// <summary>Whether the present caller waits for such a request without giving up its thread.</summary>
     public abstract bool Blocks(DiskOperation operation);

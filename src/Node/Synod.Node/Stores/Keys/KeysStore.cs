@@ -1,4 +1,5 @@
 using System.Globalization;
+using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Limits;
@@ -12,6 +13,7 @@ using Synod.Node.Proofs;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Strength;
 using Synod.Storage.Journals;
+using Synod.Storage.Values;
 
 namespace Synod.Node.Stores.Keys;
 
@@ -88,11 +90,27 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
 
     public long EstimateBytes() => Math.Max(LogPart.EstimateBytes(Node), Service.Figures.BytesUsed);
 
-    public Task<string> SaveAsync(ArchiveWriter archive) => LogPart.SaveAsync(
-        Node, archive,
-        static state =>
-            string.Create(CultureInfo.InvariantCulture, $"revision: {((OrderedStore)state).CurrentRevision}"),
-        hasQuota: true);
+    /// <summary>A key whose value is lost is saved as such, and the backup names it.</summary>
+    public async Task<string> SaveAsync(ArchiveWriter archive)
+    {
+        List<string> lost = [];
+        var content = await LogPart.SaveAsync(Node, archive, Describe, hasQuota: true);
+        foreach (var name in lost.Union(Service.LostKeys.Select(NameOf)))
+        {
+            archive.Lost.Add(name);
+            await archive.WriteAsync(RecordKind.Loss, name);
+        }
+        return content;
+
+        static string NameOf(ValueName name) => LostContent.KeyPrefix + name.KeyText;
+
+        string Describe(IStateMachine state)
+        {
+            var store = (OrderedStore)state;
+            lost = [.. store.KeysWithoutValue().Select(NameOf)];
+            return string.Create(CultureInfo.InvariantCulture, $"revision: {store.CurrentRevision}");
+        }
+    }
 
     public void Stop() => Node.Stop();
 

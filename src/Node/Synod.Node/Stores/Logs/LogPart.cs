@@ -150,6 +150,8 @@ internal static class LogPart
             // Not as busy, because the cursor of a copy cannot repeat a slice.
             Failure.ValueDamaged =>
                 new BackupException("a value is damaged on this member, which fetches it from another. Try again"),
+            Failure.ValueLost => new BackupException(
+                "a value is lost. Upgrade all members, or replace its key and compact the history"),
             _ => new BackupException("it has stopped on this member"),
         });
     }
