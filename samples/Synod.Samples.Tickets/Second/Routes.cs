@@ -27,6 +27,10 @@ internal static class Routes
                     ? Results.Text(sold.Code)
                     : Results.Text("Hold the seat first.", statusCode: StatusCodes.Status409Conflict);
             }
+            catch (RequestAlreadyDoneException)
+            {
+                return Results.Text("The payment is booked already.");
+            }
             catch (RequestIdReusedException)
             {
                 return Results.Text("The payment is for another seat.", statusCode: StatusCodes.Status409Conflict);
