@@ -38,6 +38,29 @@ public sealed class ApplicationClientTests(ITestOutputHelper output)
         await UseAsync(synod, "", etcd.Url);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(200)]
+    public async Task Ranges_leave_locks_alone_in_a_real_etcd(int locks)
+    {
+        await using var etcd = await EtcdUnderTest.StartAsync();
+        await using var synod = new SynodClient(etcd.Url);
+        var range = KeyRange.Prefix("orders/");
+        var names = Enumerable.Range(0, locks).Select(static number => $"orders/{number}").ToList();
+        var held = await Task.WhenAll(names.Select(name => synod.Locks.AcquireAsync(name, Deadline)));
+        await Task.WhenAll(names.Select(name => synod.Keys.PutAsync(name, "", Deadline)));
+        Assert.Equal(locks, (await synod.Keys.ListAsync(range, Deadline)).Entries.Count);
+
+        var deleted = await synod.Keys.DeleteAsync(range, Deadline);
+
+        Assert.Empty((await synod.Keys.ListAsync(range, Deadline)).Entries);
+        Assert.Equal(locks, (await synod.Keys.ListAsync(range.WithLocks(), Deadline)).Entries.Count);
+        await held[0].DisposeAsync();
+        await synod.Keys.PutAsync("orders/new", "", Deadline);
+        var next = await synod.Keys.WatchAsync(range, deleted.Revision + 1, Deadline).FirstAsync();
+        Assert.Equal("orders/new", next.Key);
+    }
+
     private static async Task UseAsync(SynodClient synod, string prefix, string endpoints)
     {
         var created = Assert.IsType<Done>(await synod.Keys.CompareAndSetAsync(prefix + "key", 0, "1", Deadline));

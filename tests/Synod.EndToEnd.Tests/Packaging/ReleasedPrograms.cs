@@ -20,7 +20,7 @@ internal static partial class ReleasedPrograms
             "result is OutcomeUnknown",
             "result = await map.ExecuteAsync(command);\n    }\n    while (result is OutcomeUnknown);",
             "try { result = await map.ExecuteAsync(command); }"
-            + " catch (SynodException e) when (e.IsOutcomeUnknown) { result = null; } } while (result is null);"),
+            + " catch (SynodException e) when (e.IsOutcomeUnknown) { result = null!; } } while (result is null);"),
         (
             "result is not Done",
             "var result = await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None);\n"
