@@ -59,6 +59,7 @@ public sealed class ScriptTests(ITestOutputHelper output) : IAsyncLifetime
         refused 'name a plain file' snapshot save link --force
         refused 'name a plain file' register export . --force
         refused 'standard output' register export -
+        refused 'more than' init --config-file /dev/zero
         test -p pipe && test -L link && cat link
         """,
         "kept");

@@ -8,6 +8,9 @@ namespace Synod.Server.CommandLine;
 /// <summary>Reads and writes small files that operators keep. Each failure is one line for the operator.</summary>
 internal static class UserFiles
 {
+    /// <summary>Settings are far shorter. A wrong path can name a backup or a device without an end.</summary>
+    private const int TextCharactersMax = 1 << 20;
+
     public static T Use<T>(Func<T> work)
     {
         try
@@ -27,13 +30,24 @@ internal static class UserFiles
         return true;
     });
 
+    /// <exception cref="IOException">The file is unreadable, or too long.</exception>
+    public static string ReadText(string path)
+    {
+        using var reader = new StreamReader(path);
+        var text = new char[TextCharactersMax + 1];
+        var length = reader.ReadBlock(text);
+        return length <= TextCharactersMax
+            ? new string(text, 0, length)
+            : throw new IOException($"{path} has more than {TextCharactersMax} characters");
+    }
+
     /// <summary>Reads a file in the notation of <c>--config-file</c>.</summary>
     public static Dictionary<string, string> ReadSettings(string path)
     {
         Dictionary<string, string> values = new(StringComparer.Ordinal);
         try
         {
-            foreach (var (name, text, _) in SettingsFile.Read(Use(() => File.ReadAllText(path)), out _))
+            foreach (var (name, text, _) in SettingsFile.Read(Use(() => ReadText(path)), out _))
             {
                 if (text is null || values.ContainsKey(name))
                 {

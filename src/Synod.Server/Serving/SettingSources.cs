@@ -46,7 +46,7 @@ internal sealed class SettingSources
         {
             variables[(string)entry.Key] = (string?)entry.Value ?? "";
         }
-        return Gather(flags, variables, File.ReadAllText, apis);
+        return Gather(flags, variables, UserFiles.ReadText, apis);
     }
 
     /// <summary>Reads the settings.</summary>

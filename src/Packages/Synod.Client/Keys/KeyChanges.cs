@@ -55,8 +55,8 @@ internal sealed class KeyChanges(Requests requests)
             if (attempt >= AttemptsMin && Stopwatch.GetElapsedTime(began) > requests.Timeout)
             {
                 throw new SynodException(
-                    "nothing was changed, because the range to delete kept getting new keys that could be locks; move "
-                    + "the locks out of the range, and delete it with WithLocks()");
+                    "nothing was changed, because the range to delete kept getting new keys with a lease, which "
+                    + "could be locks; keep locks out of the range, and delete it with WithLocks()");
             }
             foreach (var deletion in deletions)
             {
