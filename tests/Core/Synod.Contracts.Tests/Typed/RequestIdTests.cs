@@ -150,6 +150,37 @@ public sealed partial class RequestIdTests
         Assert.False(Commit(full));
     }
 
+    [Theory]
+    [InlineData(5, "first", true)]
+    [InlineData(-9, "first", true)]
+    [InlineData(-9, "first", false)]
+    [InlineData(-9, null, false)]
+    public void A_repetition_or_a_refusal_also_stops_the_former_holder_of_a_lock(int amount, string? id, bool repeats)
+    {
+        if (repeats)
+        {
+            Record.Exception(() => Execute(new Add(amount), id));
+        }
+        var late = AsHolder("old", new Add(100), null);
+
+        var error = Record.Exception(() => Run(AsHolder("next", new Add(amount), id)));
+
+        Assert.Equal(amount < 0 ? typeof(NoFundsException) : null, error?.GetType());
+        Assert.Throws<FenceMovedException>(() => Run(late));
+        Assert.Equal(Math.Max(0, amount), Balance);
+    }
+
+    [Fact]
+    public void A_former_holder_leaves_its_id_free()
+    {
+        var late = AsHolder("old", new Add(5), "id");
+        Run(AsHolder("next", new Touch(), null));
+
+        Assert.Throws<FenceMovedException>(() => Run(late));
+
+        Assert.Equal(5m, Run(AsHolder("next", new Add(5), "id")));
+    }
+
     [Fact]
     public void Two_writers_cannot_both_take_the_last_place()
     {
@@ -248,6 +279,9 @@ public sealed partial class RequestIdTests
 
     private decimal Execute(ICommand<Bank, decimal> command, string? id) =>
         (decimal)Run(new StoredCommand<Bank>(_bank.Json, command, id))!;
+
+    private IWork AsHolder(string holder, ICommand<Bank, decimal> command, string? id) =>
+        new Fence("job", holder, _bank.Rows).Before(new StoredCommand<Bank>(_bank.Json, command, id));
 
     private object? Run(IWork work)
     {

@@ -38,9 +38,8 @@ internal sealed class Fence
     /// <summary>The work that passes the fence, and then runs a command, if there is one.</summary>
     public IWork Before(IWork? command) => new Fenced(this, command);
 
-    private bool NamesHolder(Row? row) => row is not null && row.Json.AsSpan().SequenceEqual(_holder);
-
-    private void Pass(UnitOfWork work)
+    /// <exception cref="FenceMovedException">Another holder has passed since the check of the lock.</exception>
+    public void Pass(UnitOfWork work)
     {
         var present = work.Find(_key);
         if (NamesHolder(present))
@@ -55,16 +54,16 @@ internal sealed class Fence
         work.Put(_key, new Row(_holder, 0));
     }
 
+    private bool NamesHolder(Row? row) => row is not null && row.Json.AsSpan().SequenceEqual(_holder);
+
     private sealed class Fenced(Fence fence, IWork? command) : IWork
     {
         public string Name => command?.Name ?? nameof(Fence);
 
         public IdentifiedCommand? Identified => command?.Identified;
 
-        public object? Run(TypedStateMachine machine, UnitOfWork work)
-        {
-            fence.Pass(work);
-            return command?.Run(machine, work);
-        }
+        public Fence Fence => fence;
+
+        public object? Run(TypedStateMachine machine, UnitOfWork work) => command?.Run(machine, work);
     }
 }

@@ -28,6 +28,9 @@ internal interface IWork
     /// <summary>Null without a request id.</summary>
     IdentifiedCommand? Identified => null;
 
+    /// <summary>Null without a lock. A repetition and a refusal pass it too, since they report the state.</summary>
+    Fence? Fence => null;
+
     object? Run(TypedStateMachine machine, UnitOfWork work);
 }
 
@@ -78,13 +81,12 @@ internal sealed class TransactionBuilder(
         }
         var ids = identified is null ? null : IdsOfTransaction();
         var id = identified is null ? null : new IdAttempt(identified, _committed, ids);
-        Func<UnitOfWork, object?> run = each => command.Run(machine, each);
         var work = new UnitOfWork(_rows, machine, isReadOnly: false);
         List<(RowKey Key, Row? Row)> changes;
         Rows after;
         try
         {
-            (var answer, changes) = UnitOfWork.Run(ref work, id is null ? run : each => id.Run(each, run));
+            (var answer, changes) = UnitOfWork.Run(ref work, each => Run(command, id, each));
             attempt = new Attempt(answer, null) { Next = (command as RowCompletion)?.Next };
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
             // A completion passes the limit. Otherwise a full state would refuse the commands that make room.
@@ -104,7 +106,11 @@ internal sealed class TransactionBuilder(
 #pragma warning restore CA1031
         {
             attempt = new Attempt(null, e);
-            changes = id?.RefusalOf(e) is { } refusal ? [(identified!.Key, refusal)] : [];
+            changes = work.Held!.OwnRows.FindAll(static own => own.Key.Table == RowKey.Fences);
+            if (id?.RefusalOf(e) is { } refusal)
+            {
+                changes.Add((identified!.Key, refusal));
+            }
             after = changes.Aggregate(_rows, static (rows, each) => rows.With(each.Key, each.Row));
         }
         var bytes = BytesOf(changes);
@@ -124,6 +130,12 @@ internal sealed class TransactionBuilder(
     /// <summary>A shape does not count. Otherwise a command could fit only after another one has stored it.</summary>
     public static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
         change.Key.Table == RowKey.Shapes ? 0 : 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
+
+    private object? Run(IWork command, IdAttempt? id, UnitOfWork work)
+    {
+        command.Fence?.Pass(work);
+        return id is null ? command.Run(machine, work) : id.Run(work, each => command.Run(machine, each));
+    }
 
     /// <summary>Null before the gate. Ids in the state prove that it is open, also if this member is behind.</summary>
     private IdChanges? IdsOfTransaction() =>

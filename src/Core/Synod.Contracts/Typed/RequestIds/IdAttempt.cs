@@ -61,5 +61,5 @@ internal sealed class IdAttempt(IdentifiedCommand command, Rows committed, IdCha
 
     /// <summary>The others say that this instance could not try the command. That can change by itself.</summary>
     private static bool IsRefusal(Exception error) =>
-        error is not (StateFormatException or StateFullException or FenceMovedException or OutOfMemoryException);
+        error is not (StateFormatException or StateFullException or OutOfMemoryException);
 }
