@@ -136,6 +136,21 @@ public sealed partial class RequestIdTests
     }
 
     [Fact]
+    public void A_command_that_is_no_plain_data_is_compared_by_its_values_too()
+    {
+        var noon = new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
+        var tokyo = noon.ToOffset(TimeSpan.FromHours(9));
+
+        Assert.Equal(1, Execute(new Bill(10.5m, noon, [[1, 2], [3]], [[1], [2]], new Cash(noon)), "id"));
+        Assert.Equal(1, Execute(new Bill(10.50m, tokyo, [[3], [2, 1]], [[1], [2]], new Cash(tokyo)), "id"));
+
+        Assert.Throws<RequestIdReusedException>(
+            () => Execute(new Bill(10.5m, noon, [[1, 2], [3]], [[2], [1]], new Cash(noon)), "id"));
+        Assert.Throws<RequestIdReusedException>(
+            () => Execute(new Bill(10.5m, noon, [[1, 2], [3]], [[1], [2]], new Cash(noon.AddTicks(1))), "id"));
+    }
+
+    [Fact]
     public void A_stale_writer_neither_repeats_a_command_nor_reports_it_as_not_done()
     {
         DropAnswers();
@@ -333,6 +348,30 @@ public sealed partial class RequestIdTests
         public decimal Apply(Bank state) => ++state.Balance.Value;
     }
 
+    /// <summary>Its properties have no setters.</summary>
+    private sealed class Bill(
+        decimal sum, DateTimeOffset? due, HashSet<HashSet<int>> groups, HashSet<int>[] steps, Means means)
+        : ICommand<Bank, decimal>
+    {
+        [JsonNumberHandling(JsonNumberHandling.WriteAsString)]
+        public decimal Sum { get; } = sum;
+
+        public DateTimeOffset? Due { get; } = due;
+
+        public HashSet<HashSet<int>> Groups { get; } = groups;
+
+        public HashSet<int>[] Steps { get; } = steps;
+
+        public Means Means { get; } = means;
+
+        public decimal Apply(Bank state) => ++state.Balance.Value;
+    }
+
+    [JsonDerivedType(typeof(Cash), "cash")]
+    private abstract record Means;
+
+    private sealed record Cash(DateTimeOffset Counted) : Means;
+
     private sealed record Fail(string Kind) : ICommand<Bank, decimal>
     {
         public decimal Apply(Bank state)
@@ -359,6 +398,6 @@ public sealed partial class RequestIdTests
     }
 
     [JsonSerializable(typeof(Add)), JsonSerializable(typeof(Touch)), JsonSerializable(typeof(Order))]
-    [JsonSerializable(typeof(Fail)), JsonSerializable(typeof(Holder))]
+    [JsonSerializable(typeof(Fail)), JsonSerializable(typeof(Holder)), JsonSerializable(typeof(Bill))]
     private sealed partial class BankJson : JsonSerializerContext;
 }

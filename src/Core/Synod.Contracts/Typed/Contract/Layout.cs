@@ -128,9 +128,7 @@ internal sealed class Layout
 
     public Layout? SubtypeNamed(string name) => Array.Find(Subtypes, subtype => subtype.Name == name)?.Content;
 
-    public bool Has(string property) => PropertyNamed(property) is not null;
-
-    public Layout? PropertyNamed(string name) => Array.Find(Properties, each => each.Name == name);
+    public bool Has(string property) => Array.Exists(Properties, each => each.Name == property);
 
     private void CompleteProperties(JsonObject members)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
@@ -11,91 +12,119 @@ namespace Synod.Contracts.Typed;
 internal static class CanonicalJson
 {
     /// <param name="json">A value.</param>
-    /// <param name="layout">That of its type; null if only the JSON is known.</param>
-    public static byte[] Of(byte[] json, Layout? layout)
+    /// <param name="contract">That of its type; null if only the JSON is known.</param>
+    public static byte[] Of(byte[] json, JsonTypeInfo? contract)
     {
         var reader = RowText.ReaderOf(json);
         var into = new StringBuilder(json.Length);
-        Add(ref reader, layout, into);
+        Add(ref reader, ContractOf(contract?.Type, contract), into);
         return Encoding.UTF8.GetBytes(into.ToString());
     }
 
-    private static void Add(ref Utf8JsonReader reader, Layout? place, StringBuilder into)
+    /// <summary>Null if a converter of the application decides what the JSON means.</summary>
+    private static JsonTypeInfo? ContractOf(Type? type, JsonTypeInfo? outer)
     {
-        var layout = place?.Content;
-        if (reader.TokenType == JsonTokenType.StartObject && layout is { IsObject: true })
+        if (type is null || outer is null || !outer.Options.TryGetTypeInfo(type, out var contract)
+            || !JsonPlace.IsBuiltIn(contract.Converter))
         {
-            AddProperties(ref reader, layout, into);
+            return null;
         }
-        else if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
+        return Nullable.GetUnderlyingType(type) is { } plain ? ContractOf(plain, outer) : contract;
+    }
+
+    private static void Add(ref Utf8JsonReader reader, JsonTypeInfo? contract, StringBuilder into)
+    {
+        if (reader.TokenType == JsonTokenType.StartObject && contract is { Kind: JsonTypeInfoKind.Object })
         {
-            AddItems(ref reader, layout, into);
+            AddProperties(ref reader, contract, into);
+        }
+        else if (reader.TokenType == JsonTokenType.StartObject)
+        {
+            AddItems(ref reader, contract is { Kind: JsonTypeInfoKind.Dictionary } ? contract : null, into);
+        }
+        else if (reader.TokenType == JsonTokenType.StartArray)
+        {
+            AddItems(ref reader, contract, into);
         }
         else
         {
-            AddScalar(ref reader, layout?.Shape.Kind, into);
+            AddScalar(ref reader, contract?.Type, into);
         }
     }
 
-    private static void AddProperties(ref Utf8JsonReader reader, Layout declared, StringBuilder into)
+    private static void AddProperties(ref Utf8JsonReader reader, JsonTypeInfo declared, StringBuilder into)
     {
-        var layout = declared;
+        var contract = declared;
         into.Append('{');
         for (var isFirst = true; reader.Read() && reader.TokenType != JsonTokenType.EndObject; isFirst = false)
         {
             var name = reader.GetString();
             AddScalar(ref reader, null, isFirst ? into : into.Append(','));
             reader.Read();
-            if (name == declared.Discriminator)
+            if (declared.PolymorphismOptions is { } subtypes && name == subtypes.TypeDiscriminatorPropertyName)
             {
                 var subtype = reader.TokenType == JsonTokenType.String ? reader.GetString()! : RawOf(ref reader);
-                layout = declared.SubtypeNamed(subtype) ?? declared;
+                contract = ContractOf(SubtypeNamed(subtype, subtypes), declared) ?? declared;
             }
-            Add(ref reader, layout.PropertyNamed(name!), into.Append(':'));
+            Add(ref reader, ContractOf(TypeOfProperty(name, contract), contract), into.Append(':'));
         }
         into.Append('}');
     }
 
-    private static void AddItems(ref Utf8JsonReader reader, Layout? layout, StringBuilder into)
+    private static Type? SubtypeNamed(string name, JsonPolymorphismOptions subtypes) => subtypes.DerivedTypes
+        .FirstOrDefault(each => Convert.ToString(each.TypeDiscriminator, CultureInfo.InvariantCulture) == name)
+        .DerivedType;
+
+    private static Type? TypeOfProperty(string? name, JsonTypeInfo owner) =>
+        owner.Properties.FirstOrDefault(each => each.Name == name) is { CustomConverter: null } property
+            ? property.PropertyType
+            : null;
+
+    private static void AddItems(ref Utf8JsonReader reader, JsonTypeInfo? contract, StringBuilder into)
     {
         var isList = reader.TokenType == JsonTokenType.StartArray;
+        var ofKeys = ContractOf(contract?.KeyType, contract);
+        var ofItems = ContractOf(contract?.ElementType, contract);
         List<string> items = [];
         var item = new StringBuilder();
         while (reader.Read() && reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject))
         {
             if (!isList)
             {
-                AddScalar(ref reader, layout?.Shape.KindOfKeys, item);
+                AddScalar(ref reader, ofKeys?.Type, item);
                 item.Append(':');
                 reader.Read();
             }
-            Add(ref reader, layout?.Item, item);
+            Add(ref reader, ofItems, item);
             items.Add(item.ToString());
             item.Clear();
         }
-        // An array of sets has the detail of its items.
-        if (!isList || (layout?.Shape.Detail is TypeShapes.Set or TypeShapes.SortedSet
-            && layout.Item?.Shape.Detail != layout.Shape.Detail))
+        // OrderOf takes an array of sets for a set.
+        if (!isList || (contract is { Type.IsArray: false }
+            && TypeShapes.OrderOf(contract.Type) is TypeShapes.Set or TypeShapes.SortedSet))
         {
             items.Sort(StringComparer.Ordinal);
         }
         into.Append(isList ? '[' : '{').AppendJoin(',', items).Append(isList ? ']' : '}');
     }
 
-    private static void AddScalar(ref Utf8JsonReader reader, string? kind, StringBuilder into)
+    private static void AddScalar(ref Utf8JsonReader reader, Type? type, StringBuilder into)
     {
+        var text = RawOf(ref reader);
         if (reader.TokenType is not (JsonTokenType.String or JsonTokenType.PropertyName))
         {
-            into.Append(reader.TokenType == JsonTokenType.Number ? NumberOf(RawOf(ref reader)) : RawOf(ref reader));
+            into.Append(reader.TokenType == JsonTokenType.Number ? NumberOf(text) : text);
             return;
         }
-        var text = kind switch
+        if (type == typeof(decimal) || type == typeof(double) || type == typeof(float) || type == typeof(Half))
         {
-            nameof(Decimal) or nameof(Double) or nameof(Single) or nameof(Half) => NumberOf(RawOf(ref reader)),
-            nameof(DateTimeOffset) => DateTimeOffset.Parse(reader.GetString()!, CultureInfo.InvariantCulture)
-                .UtcDateTime.ToString("O", CultureInfo.InvariantCulture),
-            _ => RawOf(ref reader),
-        };
+            text = NumberOf(text);
+        }
+        else if (type == typeof(DateTimeOffset)
+            && DateTimeOffset.TryParse(reader.GetString(), CultureInfo.InvariantCulture, out var time))
+        {
+            text = time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
+        }
         into.Append('"').Append(text).Append('"');
     }
 

@@ -152,7 +152,7 @@ internal sealed partial class StateJson
 
     /// <inheritdoc cref="CanonicalJson"/>
     public byte[] CanonicalOf(byte[] json, Type type) =>
-        CanonicalJson.Of(json, HasContract ? PlainTypeOf(type).Layout : null);
+        CanonicalJson.Of(json, HasContract ? ContractOf(type) : null);
 
     public static string SourceNameOf(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(SourceNameOf))}>"

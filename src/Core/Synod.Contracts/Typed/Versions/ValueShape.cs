@@ -72,10 +72,6 @@ internal sealed record ValueShape(
     internal string? Discriminator =>
         Detail?.StartsWith(SubtypesIn, StringComparison.Ordinal) == true ? Detail[SubtypesIn.Length..] : null;
 
-    /// <summary>The type of a dictionary's keys, if it is one of .NET and no enum.</summary>
-    internal string? KindOfKeys =>
-        Detail?.StartsWith(PlainKeys, StringComparison.Ordinal) == true ? Detail[PlainKeys.Length..] : null;
-
     internal bool HasEnumKeys => Detail?.StartsWith(EnumKeys, StringComparison.Ordinal) == true
         && !Detail.StartsWith(PlainKeys, StringComparison.Ordinal);
 
