@@ -17,7 +17,7 @@ internal static class OwnArguments
     public static int? FirstOtherThanUtf8(string[] arguments)
     {
         var place = BytesOf(arguments).FindIndex(static bytes => !Utf8.IsValid(bytes));
-        var isPassedOn = place >= 0 && arguments[0] == LockCommand.Name && arguments[..place].Contains("--");
+        var isPassedOn = place >= 0 && arguments[0] == LockCommand.Name && arguments.Take(place).Contains("--");
         return place < 0 || isPassedOn ? null : place + 1;
     }
 

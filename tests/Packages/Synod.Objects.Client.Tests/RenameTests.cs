@@ -79,7 +79,7 @@ public sealed class RenameTests
     private static async Task AssertRemedyAsync(Task call, string remedy = Remedy) => Assert.Contains(
         remedy, (await Assert.ThrowsAsync<ObjectStoreException>(() => call)).Message, StringComparison.Ordinal);
 
-    private Task StoreAsync<T>(T card) =>
+    private Task<List<T>> StoreAsync<T>(T card) =>
         _database.Open<Holder<T>>().WriteAsync(root => Task.FromResult(root.Cards = [card]));
 
     private Task<T> LoadAsync<T>() =>

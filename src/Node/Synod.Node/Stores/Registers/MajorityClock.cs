@@ -1,8 +1,8 @@
-using Synod.Node.Stores;
+using Synod.Node.Checkup;
 using Synod.Paxos;
 using Synod.Registers.Expiry;
 
-namespace Synod.Node.Checkup;
+namespace Synod.Node.Stores.Registers;
 
 /// <summary>
 /// Bounds the time of day by the clocks of the voters. Unlike <see cref="TimeOfDay"/> it never guesses, so both bounds
