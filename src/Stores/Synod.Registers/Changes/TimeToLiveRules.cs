@@ -80,8 +80,7 @@ internal sealed class TimeToLiveRules(RegisterOptions options, IChangeFunction f
     private TimeSpan LeastAgeOf(Instant now, KeyProposer key, RegisterContent content)
     {
         var counted = key.Ages.AgeOf(now, key.Key.Span, key.Hash, content.ExpiryStamp).Least;
-        var isOwn = expiries.AgeOf(now, key.Key.Span, key.Hash)?.Stamp == content.ExpiryStamp;
-        var dated = isOwn ? TimeSpan.Zero : expiries.AgeByDate(content.Date);
-        return counted > dated ? counted : dated;
+        var own = expiries.LeastAgeOf(now, key.Key.Span, key.Hash, content.ExpiryStamp, content.Date);
+        return counted > own ? counted : own;
     }
 }

@@ -199,7 +199,12 @@ internal sealed class ExpiryClock(double driftMax)
         var entry = _entries.Find(hash, key);
         if (entry?.Stamp == head.ExpiryStamp)
         {
+            var isDateNew = entry.Date == 0 && head.Date != 0;
             TakeDate(entry, head);
+            if (isDateNew)
+            {
+                RaiseToDate(now, entry, Dates?.Now); // The count can lack a stop.
+            }
             return false;
         }
         Set(entry, RunningAt(now), key, hash, head);
@@ -310,23 +315,21 @@ internal sealed class ExpiryClock(double driftMax)
     public void SetAgeMost(Instant now, ReadOnlySpan<byte> key, ulong hash, TimeSpan most) =>
         _entries.Find(hash, key)!.Earliest = RunningAt(now) + -most;
 
-    /// <summary>
-    /// Whether this node may propose the removal of a register. Only the date shows the age of a time to live that it
-    /// has missed.
-    /// </summary>
-    public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, ulong stamp, ulong timeToLive, ulong date)
-    {
-        if (stamp == 0)
-        {
-            return false;
-        }
-        var age = _entries.Find(hash, key) is { } entry && entry.Stamp == stamp
-            ? RunningAt(now) - entry.Since
-            : AgeByDate(date);
-        return age >= TimeSpan.FromMilliseconds(timeToLive) * (1 + driftMax);
-    }
+    /// <summary>Whether this node may propose the removal of a register.</summary>
+    public bool HasExpired(
+        Instant now, ReadOnlySpan<byte> key, ulong hash, ulong stamp, ulong timeToLive, ulong date) =>
+        stamp != 0 && LeastAgeOf(now, key, hash, stamp, date) >= TimeSpan.FromMilliseconds(timeToLive) * (1 + driftMax);
 
-    public TimeSpan AgeByDate(ulong date) => date == 0 ? TimeSpan.Zero : ExpiryDates.AgeOf(date, Dates?.Now);
+    /// <summary>
+    /// The least age of a value's time to live. The date counts if this node has missed the time to live or its date.
+    /// </summary>
+    public TimeSpan LeastAgeOf(Instant now, ReadOnlySpan<byte> key, ulong hash, ulong stamp, ulong date)
+    {
+        var own = _entries.Find(hash, key) is { } entry && entry.Stamp == stamp ? entry : null;
+        var counted = own is null ? TimeSpan.Zero : CountOf(now, own);
+        var dated = date == 0 || own is { Date: not 0 } ? TimeSpan.Zero : ExpiryDates.AgeOf(date, Dates?.Now);
+        return counted > dated ? counted : dated;
+    }
 
     /// <summary>Whether the register that this node has accepted has expired, or can have during the stop.</summary>
     public bool MayHaveExpired(Instant now, ReadOnlySpan<byte> key) =>

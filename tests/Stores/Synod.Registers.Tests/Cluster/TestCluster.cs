@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Registers.Expiry;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
 using Synod.Simulation.Disk;
@@ -24,6 +25,7 @@ internal sealed class TestCluster
     private readonly RegisterNode?[] _nodes;
     private readonly RegisterOptions _options;
     private readonly IChangeFunction? _function;
+    private readonly Func<int, ExpiryDates>? _dates;
     private readonly Dictionary<int, TimeSpan> _clockLags = [];
     private readonly HashSet<int> _noticedStops = [];
     private ulong _lives;
@@ -31,8 +33,9 @@ internal sealed class TestCluster
 
     public TestCluster(
         int count = 3, RegisterOptions? options = null, int spares = 0, QuorumSystem? quorums = null,
-        Action<RegisterFiles>? restore = null, IChangeFunction? function = null)
+        Action<RegisterFiles>? restore = null, IChangeFunction? function = null, Func<int, ExpiryDates>? dates = null)
     {
+        _dates = dates;
         _function = function;
         _options = options ?? new RegisterOptions();
         var majority = Configuration.OfMajority(count);
@@ -90,6 +93,7 @@ internal sealed class TestCluster
             HasPatchFormat = () => PatchFormats.Contains(number),
             RequestPatchFormat = () => PatchFormats.Add(number),
             Clock = () => ClockOf(number),
+            Dates = _dates?.Invoke(number),
             HasClockStopped = () => _noticedStops.Remove(number),
         });
         var opening = node.OpenJournal(disk, _media[number - 1].Open());
