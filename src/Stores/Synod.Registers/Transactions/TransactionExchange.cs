@@ -33,6 +33,12 @@ internal sealed class TransactionExchange
     public static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder =
         Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
+    /// <summary>
+    /// A request aborts the transaction of a running coordinator only near the end of its patience. A transaction that
+    /// needs longer than this cannot commit while others keep writing its keys.
+    /// </summary>
+    private const double AbortAfterPatience = 0.9;
+
     private readonly RegisterAcceptor _acceptor;
     private readonly BlockedRequests _blocked;
     private readonly UnfinishedRegisters _unfinished;
@@ -240,7 +246,7 @@ internal sealed class TransactionExchange
         var (node, waited) = (found.Transaction.Node, Now - since);
         var isAbandoned = node == context.Self ? !_running.ContainsKey(found.Transaction)
             : !context.Peers.IsUp(node) || (patience is null ? waited >= Options.RequestTimeout * TimeoutsMax
-                : waited >= patience / 2
+                : waited >= Options.RequestTimeout / 2 || waited >= patience.Value * AbortAfterPatience
                     || (waited >= Options.ResendAfter && Now - context.Peers.HeardAt(node) >= Options.ResendAfter));
         if (!_recoveries.TryGetValue(found.Transaction, out var recovery) && isAbandoned
             && _recoveries.Count < RecoveriesMax)

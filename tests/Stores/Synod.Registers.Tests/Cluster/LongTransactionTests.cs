@@ -114,6 +114,24 @@ public sealed class LongTransactionTests
         Assert.Equal("Done", request.Result);
     }
 
+    /// <summary>A waiting request aborts the transaction in its way, which then begins again.</summary>
+    [Fact]
+    public void Writers_with_little_patience_let_a_transaction_of_two_seconds_commit()
+    {
+        Prepare(exist: true);
+        _cluster.Network.Delay = static () => 20;
+        var request = new Changes("big 9000");
+        _cluster[1].Submit(request);
+        while (request.Result is null)
+        {
+            var write = new TestChange(Keys[0], "add x") { Patience = TimeSpan.FromSeconds(2.5) };
+            _cluster[2].Submit(write);
+            _cluster.Run(() => write.HasEnded || request.Result is not null);
+        }
+
+        Assert.Equal("Done", request.Result);
+    }
+
     private static ReadOnlyMemory<byte>[] BytesOf(IEnumerable<string> texts) =>
         [.. texts.Select(static text => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(text))];
 
