@@ -21,9 +21,9 @@ internal static class ErrorKinds
     public static bool IsOfServer(ReadOnlySpan<byte> error) =>
         IsOfFullServer(error) || IsOfQuorum(error) || error.StartsWith("LOADING "u8);
 
-    /// <summary>Whether an error says that no quorum has answered.</summary>
+    /// <summary>Whether an error says that no quorum has answered. A script can use the code UNKNOWN too.</summary>
     public static bool IsOfQuorum(ReadOnlySpan<byte> error) =>
-        error.StartsWith("CLUSTERDOWN "u8) || error.StartsWith("UNKNOWN "u8);
+        error.StartsWith("CLUSTERDOWN "u8) || error.StartsWith("UNKNOWN no answer came in time;"u8);
 
     /// <summary>The text of an error that a limit has caused; otherwise null.</summary>
     public static string? LimitIn(ReadOnlySpan<byte> error)
