@@ -24,6 +24,7 @@ internal sealed class ValueRepair(NodeContext node)
     /// <summary>The peer to ask; none for all. Further answers would only fill the links.</summary>
     private NodeId _source;
     private Instant? _reportAt;
+    private DamagedValue? _deadEnd;
 
     /// <summary>Until then, the open request or its answer can be in the queue of a slow link.</summary>
     private Instant RepeatAt => _askedAt + Patience + (node.Members.List?.Members ?? [])
@@ -59,6 +60,7 @@ internal sealed class ValueRepair(NodeContext node)
         {
             files.Damaged.RemoveAll(value => value.Place.IsLost || !state.Needs(value));
             _asked = null;
+            ReportDeadEnd(files);
             return files.Damaged.Exists(static value => !value.IsLost) ? now : Instant.Never;
         }
 
@@ -71,6 +73,18 @@ internal sealed class ValueRepair(NodeContext node)
         }
 
         return _fallback.IsSearching ? now : _asked is null ? Instant.Never : RepeatAt;
+    }
+
+    /// <summary>A write that replaces the key would wait behind the one that needs its value.</summary>
+    private void ReportDeadEnd(ValueFiles files)
+    {
+        if (node.State.Awaited is { IsLost: true } awaited && _deadEnd?.Name.Is(awaited.Name) != true)
+        {
+            _deadEnd = awaited;
+            files.Report?.Invoke(
+                $"a write needs the lost value of the key {awaited.Name}, so this member applies no write; "
+                + "restore a backup");
+        }
     }
 
     private void AskForNext(Instant now, IFiledStateMachine state, ValueFiles files, DamagedValue? awaited)

@@ -36,6 +36,28 @@ public sealed class DamagedValueTests
         Assert.Equal(1000, node.Life.Node.State.Store.KeyCount);
     }
 
+    [Fact]
+    public void A_write_in_the_log_that_needs_a_lost_value_is_reported_once_with_the_remedy()
+    {
+        var node = new FiledNode();
+        node.Fill(0, 1000);
+        List<string> lines = [];
+        node.Store.Files!.Report = lines.Add;
+        Damage(node, node.Files[0], "rot");
+
+        // The write passes no check, as if the damage had come after its proposal.
+        var command = CommandWriter.Create(static w => w.Put(new PutOperation { Key = Key(0), KeepValue = true }));
+        node.Life.Node.Submit(new StalledWrite(command));
+
+        node.Life.RunUntil("the remedy is named", () => lines.Exists(NamesRemedy));
+        node.Life.Now += TimeSpan.FromSeconds(2);
+        var turns = 0;
+        node.Life.RunUntil("some turns have passed", () => ++turns > 20);
+        Assert.Contains("k00000", Assert.Single(lines, NamesRemedy), StringComparison.Ordinal);
+
+        static bool NamesRemedy(string line) => line.Contains("restore a backup", StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("cut")]
     [InlineData("gone")]
@@ -103,5 +125,12 @@ public sealed class DamagedValueTests
             _ => () => node.Disk.Lose(file),
         };
         damage();
+    }
+
+    private sealed class StalledWrite(byte[] command) : CommandRequest(command)
+    {
+        public override void Applied(Outcome outcome, IStateMachine state) => Assert.Fail("The write has run.");
+
+        public override void Fail(Failure failure) => Assert.Fail($"The write has ended with {failure}.");
     }
 }
