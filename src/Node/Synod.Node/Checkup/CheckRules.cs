@@ -30,7 +30,8 @@ internal static class CheckRules
             .. OfSize(cluster), .. OfDuplicates(cluster), .. Warnings(cluster.Members),
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
-            .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!)),
+            .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!))
+                .Select(finding => OfVersions(cluster.Members).Any() ? AfterUpgrade(finding) : finding),
             .. reported.SelectMany(static member => UpkeepRules.OfSettings(member.Name, member.Facts!.Upkeep)),
             .. UpkeepRules.OfBackup(cluster),
             .. cluster.EndingRights.Select(static right => new Finding("right_ends", "", right.Problem, right.Remedy)),
@@ -192,6 +193,10 @@ internal static class CheckRules
                 "Finish the upgrade, or roll it back."),
         ];
     }
+
+    /// <summary>Another release has other settings, so the usual remedy could name one that the member lacks.</summary>
+    private static Finding AfterUpgrade(Finding finding) =>
+        finding with { Remedy = "Finish the upgrade, and check again." };
 
     /// <summary>Otherwise a short list would pass for a good result.</summary>
     private static IEnumerable<Finding> OfMissingFacts(IReadOnlyList<CheckedMember> members) =>

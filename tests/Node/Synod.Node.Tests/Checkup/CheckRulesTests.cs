@@ -21,6 +21,14 @@ public sealed class CheckRulesTests
     [Fact]
     public void A_sound_cluster_has_no_finding() => Assert.Empty(CheckRules.Findings(ClusterWith(Sound)));
 
+    [Fact]
+    public void A_member_of_another_release_is_not_told_to_remove_a_flag()
+    {
+        var older = Sound with { Version = "0", Facts = SoundFacts with { CouldFoundCluster = true } };
+        var finding = CheckRules.Findings(ClusterWith(older)).Single(static each => each.Check == "founding");
+        Assert.StartsWith("Finish the upgrade", finding.Remedy, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("founding", "second cluster")]
     [InlineData("no_tls", "on http://10.0.0.3:2379, redis://10.0.0.3:6379")]
