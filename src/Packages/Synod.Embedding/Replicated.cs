@@ -76,7 +76,10 @@ public sealed class Replicated<T>
     /// Up to 256 characters that only this command and its repetitions have. With null, each call is a new command.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
-    /// <exception cref="SynodException">There was no answer in time, or the state or its ids are full.</exception>
+    /// <exception cref="SynodException">
+    /// The state or its ids are full. Or the cluster has not answered; the outcome is then unknown, because an earlier
+    /// attempt can have taken effect.
+    /// </exception>
     /// <exception cref="StateFormatException">The command, its answer or a value does not survive JSON.</exception>
     /// <exception cref="UniqueIndexException">The command would break a unique index.</exception>
     /// <exception cref="RequestIdReusedException">Another command was carried out with this id.</exception>

@@ -30,6 +30,18 @@ public sealed class TypedRequestIdTests
     }
 
     [Fact]
+    public async Task An_attempt_that_reaches_no_cluster_does_not_call_its_id_unused()
+    {
+        await using var cluster = await StartAsync(static _ => { });
+        var shop = cluster.Nodes[0].StateMachine<Shop>("shop");
+        await shop.ExecuteAsync(new Count(), "paid");
+        await cluster.StopAsync(0);
+
+        await Failing.UnknownAsync(shop.ExecuteAsync(new Count(), "paid"));
+        await Failing.RefusedAsync(shop.ExecuteAsync(new Count()));
+    }
+
+    [Fact]
     public async Task The_first_command_of_a_new_node_has_its_refusal_remembered()
     {
         await using var node = await SynodNode.StartAsync(new SynodNodeOptions

@@ -93,6 +93,14 @@ internal sealed class TypedState
         {
             throw;
         }
+        catch (SynodException e) when (requestId is not null && IsWithoutAnswer(e))
+        {
+            // This attempt has changed nothing, but an earlier one with the same id may have.
+            throw new SynodException(e.Message, e) { IsOutcomeUnknown = true };
+        }
+
+        static bool IsWithoutAnswer(SynodException e) =>
+            e is { IsOutcomeUnknown: false, InnerException: not StateFullException } and not LockLostException;
     }
 
     public async Task<TResult> ReadAsync<T, TResult>(

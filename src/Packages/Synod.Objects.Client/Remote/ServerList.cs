@@ -46,7 +46,8 @@ internal sealed class ServerList(IReadOnlyList<IServer> servers, string storage,
             {
                 throw new ObjectStoreException(
                     $"None of the servers {string.Join(", ", servers)} was ready in {options.Timeout.TotalSeconds} s: "
-                    + failure.Message, failure);
+                    + (failure is OperationCanceledException ? "Check that a majority runs." : failure.Message),
+                    failure);
             }
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
         }

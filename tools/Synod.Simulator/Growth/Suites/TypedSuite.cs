@@ -86,7 +86,7 @@ internal sealed class TypedSuite : Suite
         Page("RowRange.Values", static shop => shop.ByCustomer.Find("ann").Values),
         Page("RowRange.Descending", static shop => shop.Orders.WithPrefix("0").Descending()),
         Of("RowSequence.GetEnumerator, all rows", static shop => shop.ByCustomer.Find("ann").ToList().Count > 0),
-        Of("RowSequence.Count", static shop => shop.ByCustomer.Find("ann").Values.AsEnumerable().Count() > 0),
+        Of("RowSequence.Count", static shop => shop.ByCustomer.Find("ann").Values.AsEnumerable().Count() > 1),
         Of("RowSequence.Last", static shop => shop.ByCustomer.Find("ann").Last().Value.Code != 0),
         Of("RowSequence.LastOrDefault", static shop => shop.Orders.Values.LastOrDefault() is not null),
         Page("RowSequence.Reverse", static shop => shop.Orders.Reverse()),

@@ -4,7 +4,8 @@ namespace Synod.Contracts.Typed;
 public sealed class RequestIdReusedException : InvalidOperationException
 {
     internal RequestIdReusedException(string requestId, string explanation)
-        : base($"Another command has the request id {requestId}.{explanation}") => RequestId = requestId;
+        : base($"Another command has the request id {requestId}. A new command needs a new id.{explanation}") =>
+        RequestId = requestId;
 
     /// <summary>The request id.</summary>
     public string RequestId { get; }
