@@ -8,7 +8,7 @@ internal static class DocumentedCalls
     /// <summary>What its route answers.</summary>
     public const string Expected =
         "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid, expired 0, "
-        + "counted 5";
+        + "counted 5, field refused, comparer refused";
 
     public const string Source = """
         using System.Text.Json.Serialization;
@@ -61,7 +61,26 @@ internal static class DocumentedCalls
                     await cache.GetStringAsync("entry"), protector.Unprotect(protector.Protect("secret")),
                     (await node.Members.ListAsync())[0].Name, await RestoreAsync(node),
                     await ConnectAsync(services.GetRequiredService<IConfiguration>()["Synod:ClientUrl"]),
-                    await ChangeTypesAsync(), await CountAsync());
+                    await ChangeTypesAsync(), await CountAsync(),
+                    $"field {await TryAsync<Meters>(new Measure())}", $"comparer {await TryAsync<Tags>(new Tag())}");
+            }
+
+            private static async Task<string> TryAsync<T>(ICommand<T, int> command)
+                where T : ContractState, new()
+            {
+                try
+                {
+                    await using var cluster = await SynodTestCluster.StartAsync(1, options =>
+                    {
+                        options.RequestTimeout = TimeSpan.FromMinutes(1);
+                        options.AddStateMachine<T>("lossy");
+                    });
+                    return $"stored {await cluster.Nodes[0].StateMachine<T>("lossy").ExecuteAsync(command)}";
+                }
+                catch (Exception e)
+                {
+                    return e.Message.Contains("would not be stored") ? "refused" : e.ToString();
+                }
             }
 
             private static async Task<string> CountAsync()
@@ -159,6 +178,35 @@ internal static class DocumentedCalls
             }
         }
 
+        internal sealed class Meter
+        {
+            private int _reading;
+
+            public int Advance() => ++_reading;
+        }
+
+        internal sealed class Meters() : ContractState(OrdersJson.Default)
+        {
+            public Table<Meter> All => Table<Meter>("meters");
+        }
+
+        internal sealed record Measure : ICommand<Meters, int>
+        {
+            public int Apply(Meters state) => (state.All["a"] = new()).Advance();
+        }
+
+        internal sealed class Tags() : ContractState(OrdersJson.Default)
+        {
+            public Table<HashSet<string>> All => Table<HashSet<string>>("tags");
+        }
+
+        internal sealed record Tag : ICommand<Tags, int>
+        {
+            public int Apply(Tags state) => (state.All["a"] = new(StringComparer.OrdinalIgnoreCase) { "x" }).Count;
+        }
+
+        [JsonSerializable(typeof(Meter)), JsonSerializable(typeof(Measure))]
+        [JsonSerializable(typeof(HashSet<string>)), JsonSerializable(typeof(Tag))]
         [JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Order)), JsonSerializable(typeof(NewerOrder))]
         [JsonSerializable(typeof(Offer))]
         internal sealed partial class OrdersJson : JsonSerializerContext;
