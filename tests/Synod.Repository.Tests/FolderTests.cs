@@ -42,8 +42,6 @@ public sealed partial class FolderTests
     [InlineData("Core/Synod.Contracts", "Typed", "Typed")]
     [InlineData("Core/Synod.Engine", "Discovery", "Discovery")]
     [InlineData("Core/Synod.Engine", "Lifecycle", "Lifecycle Membership Proofs")]
-    [InlineData("Apis/Synod.Api.Console", "Synod.Objects", "Data Status")]
-    [InlineData("Apis/Synod.Api.Console", "Synod.ZooKeeper", "Data Status")]
     public void Only_some_folders_of_a_project_name_a_namespace(string project, string name, string folders)
     {
         var users = from file in Repository.Files($"src/{project}", ".cs")

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Api.Console.Data;
 using Synod.Api.Console.Status;
 using Synod.Hosting.Http;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.Console;
 
@@ -11,9 +12,7 @@ namespace Synod.Api.Console;
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(NodeReport))]
 [JsonSerializable(typeof(RegisterPage))]
-[JsonSerializable(typeof(ObjectPage))]
 [JsonSerializable(typeof(BucketPage))]
-[JsonSerializable(typeof(TreePage))]
 [JsonSerializable(typeof(RowPage))]
 [JsonSerializable(typeof(Problem))]
 internal sealed partial class Answers : JsonSerializerContext
@@ -25,6 +24,10 @@ internal sealed partial class Answers : JsonSerializerContext
 
     public static Task Error(HttpContext http, int status, string message) =>
         PlainPage.Write(http, status, PlainPage.Json, TextOf(new Problem(message)));
+
+    public static Task Page(HttpContext http, StorePage page) => page is StorePage.Error error
+        ? Error(http, error.Status, error.Message)
+        : PlainPage.Write(http, StatusCodes.Status200OK, PlainPage.Json, ((StorePage.Content)page).Json);
 
     public static Task Redirect(HttpContext http, string location)
     {

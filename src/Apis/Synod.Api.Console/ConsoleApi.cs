@@ -5,6 +5,7 @@ using Synod.Api.Console.Files;
 using Synod.Api.Console.Status;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.Console;
 
@@ -41,6 +42,9 @@ public sealed class ConsoleApi : IHttpApi
         _feed = new StatusFeed(Report, node.Http.Time);
     }
 
+    /// <summary>The further stores that this program contains.</summary>
+    internal IReadOnlyList<IStoreView> Views { get; init; } = [];
+
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, PlainPage> Pages { get; } = new Dictionary<string, PlainPage>();
 
@@ -67,7 +71,7 @@ public sealed class ConsoleApi : IHttpApi
     public ValueTask DisposeAsync() => _feed.DisposeAsync();
 
     private NodeReport Report() =>
-        NodeReport.Of(_node) with { HasExplorer = _files.HasExplorer, Stores = _sizes.Read() };
+        NodeReport.Of(_node) with { HasExplorer = _files.HasExplorer, Stores = _sizes.Read(Views) };
 
     private Task? TryServePage(HttpContext http)
     {
@@ -81,10 +85,10 @@ public sealed class ConsoleApi : IHttpApi
             "/console/events" => ServeProvedAsync(http, () => _feed.StreamAsync(http, () => _access.IsUserAsync(http))),
             "/console/registers" =>
                 ServeAsync(http, needsRoot: true, () => RegisterPage.ServeAsync(http, _node.Registers)),
-            "/console/objects" => ServeAsync(http, needsRoot: true, () => ObjectPage.ServeAsync(http, _node.Groups)),
             "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
-            "/console/tree" => ServeAsync(http, needsRoot: true, () => TreePage.ServeAsync(http, _node)),
             "/console/tables" => ServeAsync(http, needsRoot: true, () => RowPage.ServeAsync(http, _node.Groups)),
+            _ when Views.FirstOrDefault(each => path.Value == $"/console/{each.Page}") is { } view =>
+                ServeViewAsync(http, view),
             _ when BackupPage.Serves(http.Request) =>
                 _access.ServeBackupAsync(http, client => BackupPage.ServeAsync(http, _node, client)),
             "/console" => Answers.Redirect(http, "./"), // Relative, because a proxy can add a path.
@@ -97,6 +101,12 @@ public sealed class ConsoleApi : IHttpApi
             _ => _files.TryServe(http, path.Value![1..]),
         };
     }
+
+    private Task ServeViewAsync(HttpContext http, IStoreView view) => ServeAsync(http, needsRoot: true, async () =>
+    {
+        var page = await view.ReadAsync(_node, http.Request.Query).ConfigureAwait(false);
+        await Answers.Page(http, page).ConfigureAwait(false);
+    });
 
     /// <summary>Without this wait, the first report would block the thread.</summary>
     private Task ServeProvedAsync(HttpContext http, Func<Task> serve) => ServeAsync(http, needsRoot: false, async () =>

@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Hosting.Serving;
 using Synod.Leaderless;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
@@ -216,6 +217,9 @@ public sealed class SynodNodeOptions
 
     /// <summary>What other packages of Synod have added to this node, by the names of their groups.</summary>
     internal Dictionary<string, object> Additions { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Shows the stores of those packages in the console.</summary>
+    internal HashSet<IStoreView> StoreViews { get; } = [];
 
     /// <summary>Connects this node with others in this process; null for connections over the network.</summary>
     internal MemoryNetwork? Network { get; set; }

@@ -23,6 +23,7 @@ public static class ObjectStoreNodeExtensions
         ArgumentNullException.ThrowIfNull(options);
         var database = new ZeoDatabase(name);
         options.Additions.Add(name, database);
+        options.StoreViews.Add(DatabaseView.Instance);
         options.StateMachines.Add(
             database.GroupOf((uint)options.StateMachines.Count + 1, isInMemory: options.Files is not null));
         return options;

@@ -5,6 +5,7 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Contracts;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Hosting.Serving;
 using Synod.Node.Settings;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;
@@ -164,9 +165,14 @@ internal static class NodeProcess
         // The console is a page at the node's own addresses.
         string[] origins =
             [.. options.OriginsAllowed, .. options.Node.AdvertiseClientUrls.Select(url => url.ToString())];
+        var views = ApiDescriptor.All.Select(static api => api.View).OfType<IStoreView>().ToList();
         return options.Apis.Aggregate(options.Node, static (node, api) => api.AddTo(node)) with
         {
-            HttpApis = [hosted => EtcdApi.For(hosted, origins), hosted => new ConsoleApi(hosted, site, origins)],
+            HttpApis =
+            [
+                hosted => EtcdApi.For(hosted, origins),
+                hosted => new ConsoleApi(hosted, site, origins) { Views = views },
+            ],
         };
     }
 

@@ -1,8 +1,7 @@
 using Synod.Contracts.Typed;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
-using Synod.Objects;
-using Synod.ZooKeeper;
+using Synod.Hosting.Serving;
 
 namespace Synod.Api.Console.Status;
 
@@ -23,7 +22,7 @@ internal sealed class StoreSizes(HostedNode node)
     private volatile IReadOnlyDictionary<string, long> _estimates = new Dictionary<string, long>();
     private Task _estimating = Task.CompletedTask;
 
-    public IReadOnlyList<StoreSize> Read()
+    public IReadOnlyList<StoreSize> Read(IReadOnlyList<IStoreView> views)
     {
         List<StoreSize> all = [new(StoreName.Keys.Text, "keys", node.Node.Figures.BytesUsed)];
         all.AddRange(node.Groups.OrderBy(static group => group.Value.State.Group).Select(group =>
@@ -33,8 +32,9 @@ internal sealed class StoreSizes(HostedNode node)
                     group.Key, "tables", rows.Bytes,
                     rows.Tables.Where(static table => new RowKey(table.Key, "").IsOfApplication)
                         .Sum(static table => (long)table.Value.Rows.Count)),
-                ObjectDatabase database => new(group.Key, "objects", database.Progress.Bytes),
-                _ => new(group.Key, group.Key == TreeListing.GroupName ? "tree" : null, EstimateOf(group.Key)),
+                var state when views.FirstOrDefault(each => each.Shows(state)) is { } view =>
+                    new(group.Key, view.Page, view.BytesOf(state) ?? EstimateOf(group.Key)),
+                _ => new(group.Key, null, EstimateOf(group.Key)),
             }));
         if (node.Registers is not null)
         {

@@ -31,7 +31,7 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
     private volatile bool _isStopped;
 
     /// <summary>Every host name is allowed, because the application decides which ones it serves.</summary>
-    public ConsoleApi Console { get; } = new(hosted, s_files, ["*"]);
+    public ConsoleApi Console { get; } = new(hosted, s_files, ["*"]) { Views = [.. node.Options.StoreViews] };
 
     public bool IsStopped => _isStopped;
 

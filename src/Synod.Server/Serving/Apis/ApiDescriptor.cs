@@ -1,5 +1,6 @@
 using System.Globalization;
 using Synod.Hosting;
+using Synod.Hosting.Serving;
 using Synod.Node.Stores;
 
 namespace Synod.Server.Serving.Apis;
@@ -38,6 +39,9 @@ internal abstract class ApiDescriptor(string name, string scheme, int port)
 
     /// <summary>Its stores whose code moves their numbers, for <c>synod recover</c>.</summary>
     public virtual IEnumerable<StorePlan> NumberingStores => [];
+
+    /// <summary>Shows its store in the console; null if the console knows the store.</summary>
+    public virtual IStoreView? View => null;
 
     protected abstract string ListenHelp { get; }
 

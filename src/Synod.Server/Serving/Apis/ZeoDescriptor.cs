@@ -1,5 +1,6 @@
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
+using Synod.Hosting.Serving;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
 
@@ -15,6 +16,8 @@ internal sealed class ZeoDescriptor() : ApiDescriptor("zeo", "zeo", 8100)
     public override string Clients => "ZODB applications";
 
     public override string DevFlag => "--zodb";
+
+    public override IStoreView View => DatabaseView.Instance;
 
     protected override string ListenHelp =>
         "Addresses to listen on for ZEO clients (ZODB), comma-separated, e.g. zeo://127.0.0.1:8100. If one member "

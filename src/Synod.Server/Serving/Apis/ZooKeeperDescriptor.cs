@@ -1,6 +1,8 @@
 using System.Globalization;
 using Synod.Api.ZooKeeper;
+using Synod.Api.ZooKeeper.Monitoring;
 using Synod.Hosting;
+using Synod.Hosting.Serving;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Groups;
 
@@ -19,6 +21,8 @@ internal sealed class ZooKeeperDescriptor() : ApiDescriptor("zookeeper", "zookee
     public override string DevFlag => "--zookeeper";
 
     public override IEnumerable<StorePlan> NumberingStores => [new GroupPlan(new ZooKeeperStore(new()).Group)];
+
+    public override IStoreView View { get; } = new TreeView();
 
     protected override string ListenHelp =>
         "Addresses to listen on for ZooKeeper clients, comma-separated, e.g. zookeeper://127.0.0.1:2181. "

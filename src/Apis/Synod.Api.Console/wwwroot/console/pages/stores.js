@@ -109,9 +109,10 @@ export function tree() {
 }
 
 export function objects() {
+  const hasDatabase = () => cluster.report.stores.some(store => store.page === 'objects');
   const list = pagedList(async () => ({
     content: table('Objects', ['Database', 'Objects', 'Size', 'Last transaction'],
-      (await read('objects')).databases.map(each => [
+      (hasDatabase() ? (await read('objects')).databases : []).map(each => [
         h('b', {}, each.group), number(each.objects), each.failure ?? size(each.bytes), code(each.lastTransaction),
       ]), 'This node has no object database. See --listen-zeo-urls, or synod dev --zodb.'),
   }));
