@@ -127,6 +127,16 @@ public sealed class LayerTests
         Assert.Equal(["Synod.Paxos"], explorer.References);
     }
 
+    [Theory]
+    [InlineData("Synod.Embedding", "Objects Zeo ZooKeeper ZeroMq")]
+    [InlineData("Synod.Objects.Embedding", "ZooKeeper ZeroMq")]
+    public void An_application_gets_no_assembly_of_a_protocol_that_it_does_not_use(string package, string unused)
+    {
+        var used = ClosureOf(package).ToHashSet();
+        Assert.Contains("Synod.Paxos", used);
+        Assert.DoesNotContain(used, name => name.Split('.').Intersect(unused.Split(' ')).Any());
+    }
+
     [Fact]
     public void Every_project_is_pure_unless_a_reason_is_given()
     {
@@ -146,4 +156,7 @@ public sealed class LayerTests
             Assert.Equal(project.Group, mirror.Group);
         }
     }
+
+    private static IEnumerable<string> ClosureOf(string name) =>
+        Projects.Single(project => project.Name == name).References.SelectMany(ClosureOf).Append(name).Distinct();
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Synod.Contracts;
 
 namespace Synod.Transport;
 
@@ -7,7 +8,7 @@ namespace Synod.Transport;
 /// A port to listen on is not available. The message is one line for the user: the address, the cause and the remedy.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PortUnavailableException : Exception
+public sealed class PortUnavailableException : PeerLinksException
 {
     internal PortUnavailableException(IPEndPoint endPoint, SocketException cause)
         : base(Explain(endPoint, cause), cause) =>

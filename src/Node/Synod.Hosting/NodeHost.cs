@@ -17,8 +17,6 @@ using Synod.Node.Stores.Registers;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Storage.Identity;
-using Synod.Transport;
-using Synod.Transport.ZeroMq;
 
 namespace Synod.Hosting;
 
@@ -138,7 +136,7 @@ public sealed class NodeHost : IAsyncDisposable
         {
             await Task.Run(() => parts.DisposeAsync().AsTask(), CancellationToken.None).ConfigureAwait(false);
             // The message of each of these exceptions is one line for the operator.
-            if (e is DirectoryRefusedException or PortUnavailableException or ZeroMqException or StateStorageException)
+            if (e is DirectoryRefusedException or PeerLinksException or StateStorageException)
             {
                 throw new NodeStartException(e.Message, e);
             }
@@ -174,6 +172,7 @@ public sealed class NodeHost : IAsyncDisposable
             PlainLinks = PeerSecurity.PlainLinksOf(options),
             Trust = revocations.Exchange,
             InMemory = options.PeersInMemory,
+            ZeroMq = options.ZeroMq,
             ClientUrls = options.ListenClientUrls,
             MetricsUrls = options.ListenMetricsUrls,
         };

@@ -1,6 +1,7 @@
 using Synod.Blobs;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
+using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
 using Synod.Hosting.Stores;
 using Synod.KeyValue.Commands;
@@ -178,6 +179,9 @@ public sealed record NodeHostOptions
 
     /// <summary>Connects this node with others in the same process; null for connections over the network.</summary>
     internal MemoryNetwork? PeersInMemory { get; init; }
+
+    /// <summary>Serves the peer URLs that select ZeroMQ; null if this program lacks that transport.</summary>
+    internal IZeroMqTransport? ZeroMq { get; init; }
 
     /// <summary>Null if the node writes no backups by itself.</summary>
     internal BackupPlan? Backups { get; init; }

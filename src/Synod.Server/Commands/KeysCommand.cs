@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Server.CommandLine;
+using Synod.Server.Running;
 
 namespace Synod.Server.Commands;
 

@@ -6,6 +6,7 @@ using Synod.Hosting;
 using Synod.KeyValue;
 using Synod.Storage.Journals;
 using Synod.Transport;
+using Synod.Transport.ZeroMq;
 
 namespace Synod.Server.Running;
 
@@ -16,7 +17,10 @@ namespace Synod.Server.Running;
 internal static class NodeAssemblies
 {
     private static readonly Type[] Layers =
-        [typeof(NodeHost), typeof(StateMachineNode), typeof(KeyValueNode), typeof(Journal), typeof(TcpPeers)];
+    [
+        typeof(NodeHost), typeof(StateMachineNode), typeof(KeyValueNode), typeof(Journal), typeof(TcpPeers),
+        typeof(ZeroMqPeers),
+    ];
 
     /// <summary>Loads the assemblies that the layers use directly.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Only the native executable is trimmed.")]

@@ -158,7 +158,7 @@ internal static class NodeProcess
         return await start.ConfigureAwait(false);
     }
 
-    /// <summary>The settings of the node with all APIs. Those of etcd and the console share the client port.</summary>
+    /// <summary>The settings with all APIs and transports. etcd's API and the console share the client port.</summary>
     public static NodeHostOptions WithApis(ServeOptions options)
     {
         var site = new SiteFiles(typeof(NodeProcess).Assembly);
@@ -168,6 +168,7 @@ internal static class NodeProcess
         var views = ApiDescriptor.All.Select(static api => api.View).OfType<IStoreView>().ToList();
         return options.Apis.Aggregate(options.Node, static (node, api) => api.AddTo(node)) with
         {
+            ZeroMq = new ZeroMqTransport(),
             HttpApis =
             [
                 hosted => EtcdApi.For(hosted, origins),

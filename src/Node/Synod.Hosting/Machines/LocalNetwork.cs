@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
-using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting.Certificates;
@@ -18,7 +17,6 @@ using Synod.Transport;
 using Synod.Transport.Handshakes;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;
-using Synod.Transport.ZeroMq;
 
 namespace Synod.Hosting.Machines;
 
@@ -37,6 +35,8 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
 
     /// <summary>Connects the node with others in the same process; null for connections over the network.</summary>
     public required MemoryNetwork? InMemory { get; init; }
+
+    public required IZeroMqTransport? ZeroMq { get; init; }
 
     public required IReadOnlyList<NodeUrl> ClientUrls { get; init; }
 
@@ -62,6 +62,7 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
         PlainLinks = PlainLinks,
         HearStranger = inquiry => _listOfStranger = ClusterReport.Read(inquiry)?.List ?? _listOfStranger,
         InMemory = InMemory,
+        ZeroMq = ZeroMq,
     };
 
     public async Task<byte[]> AskAsync(ClusterMember peer, byte[] question, CancellationToken cancellation)
@@ -69,12 +70,12 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
         try
         {
             var url = HasInquiries ? PeerLinks.ToCall(settings, peer.PeerUrl) : throw new IOException("it has no port");
-            if (PeerLinks.LacksKeys(settings, url, PlainLinks))
+            if (PeerLinks.ObstacleTo(url, settings, PlainLinks, ZeroMq) is { } obstacle)
             {
-                throw new IOException(PeerLinks.KeysNeeded);
+                throw new IOException(obstacle);
             }
             return await (url.IsZeroMq
-                ? ZeroMqInquiry.AskAsync(url.ZeroMqEndpoint, question, KeysFor(peer), cancellation)
+                ? ZeroMq!.AskAsync(settings, peer.Name, url, question, cancellation)
                 : TcpInquiry.AskAsync(PeerLinks.TcpAddressOf(url), question, Tls, PlainLinks, cancellation))
                 .ConfigureAwait(false);
         }
@@ -83,7 +84,7 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
         {
             throw new PortClosedException(e.Message, e);
         }
-        catch (Exception e) when (e is ZeroMqException or NodeStartException)
+        catch (Exception e) when (e is PeerLinksException or NodeStartException)
         {
             throw new IOException(e.Message, e);
         }
@@ -111,7 +112,7 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
     }
 
     public ICollection<string>? NamesWithKeys() =>
-        settings.PeerKeysDirectory is { } keys ? PeerKeyDirectory.NamesIn(keys) : null;
+        settings.PeerKeysDirectory is { } keys ? ZeroMq?.NamesWithKeys(keys) : null;
 
     /// <summary>Nothing is sent.</summary>
     public async Task<string?> OwnHostTowardsAsync(string address, CancellationToken cancellation)
@@ -145,15 +146,4 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
         { } name when name.StartsWith("Refused", StringComparison.Ordinal) => LogLevel.Debug,
         _ => level,
     };
-
-    private (string, string, string)? KeysFor(ClusterMember peer)
-    {
-        if (settings.PeerKeysDirectory is not { } directory)
-        {
-            return null;
-        }
-        InitialMember own = new(new NodeId(1), settings.Name, []), other = new(new NodeId(2), peer.Name, []);
-        var keys = PeerKeyDirectory.Read(directory, settings.Name, [own, other]);
-        return (keys.SecretKey, keys.Members[own.Id], keys.Members[other.Id]);
-    }
 }

@@ -11,7 +11,6 @@ using Synod.Transport;
 using Synod.Transport.Handshakes;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;
-using Synod.Transport.ZeroMq;
 
 namespace Synod.Hosting.Machines;
 
@@ -21,15 +20,18 @@ namespace Synod.Hosting.Machines;
 /// </summary>
 internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFactory loggers) : IMemberLinks
 {
-    public const string KeysNeeded = "a link over ZeroMQ needs --peer-keys, or --insecure on a trusted network. "
+    private const string KeysNeeded = "a link over ZeroMQ needs --peer-keys, or --insecure on a trusted network. "
         + "--cluster-secret protects only peer URLs with http:";
+
+    private const string ZeroMqIsMissing =
+        "only synod serve has links over ZeroMQ; use a peer URL with http: or https:";
 
     private readonly DirectoryRecord _own = links.Record;
     private volatile IPeerLinks[] _transports = [];
     private volatile IPeerLinks?[] _routes = [];
     private volatile IReadOnlyList<InitialMember> _members = [];
     private TcpPeers? _tcp;
-    private ZeroMqPeers? _zeroMq;
+    private ZeroMqLinks? _zeroMq;
     private bool _isStarted;
     private int _takes;
 
@@ -40,6 +42,8 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
     public required Action<byte[]> HearStranger { get; init; }
 
     public required MemoryNetwork? InMemory { get; init; }
+
+    public required IZeroMqTransport? ZeroMq { get; init; }
 
     public PeerLinkOptions Limits { get; private set; } = null!;
 
@@ -56,9 +60,19 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
     public static bool MayBePlain(NodeUrl url, PlainLinks plain) =>
         LinkWays.At(url.IsTls, !ExposureRule.IsReachable(url.ToString()), hasCertificates: false, plain).Plain;
 
-    /// <summary>Whether a call of this address would go over ZeroMQ without the protection that it needs.</summary>
-    public static bool LacksKeys(NodeSettings node, NodeUrl member, PlainLinks plain) =>
-        member.IsZeroMq && node.PeerKeysDirectory is null && !MayBePlain(member, plain);
+    /// <summary>Why a node cannot or must not call this address over ZeroMQ; null if nothing prevents a call.</summary>
+    public static string? ObstacleTo(NodeUrl member, NodeSettings node, PlainLinks plain, IZeroMqTransport? zeroMq)
+    {
+        if (!member.IsZeroMq)
+        {
+            return null;
+        }
+        if (zeroMq is null)
+        {
+            return ZeroMqIsMissing;
+        }
+        return node.PeerKeysDirectory is null && !MayBePlain(member, plain) ? KeysNeeded : null;
+    }
 
     public static PeerAddress TcpAddressOf(NodeUrl url) => new(url.Host, url.Port) { IsTls = url.IsTls };
 
@@ -84,9 +98,9 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
             {
                 continue;
             }
-            if (member.Id > _own.Node && LacksKeys(host, ToCall(host, url), PlainLinks))
+            if (member.Id > _own.Node && ObstacleTo(ToCall(host, url), host, PlainLinks, ZeroMq) is { } obstacle)
             {
-                loggers.CreateLogger<ZeroMqPeers>().NotCalled(member.Name, url, KeysNeeded);
+                loggers.CreateLogger<PeerLinks>().NotCalled(member.Name, url, obstacle);
                 continue;
             }
             urls.TryAdd(member.Id, ToCall(host, url));
@@ -102,14 +116,14 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
             {
                 UseZeroMq(usesZeroMq[true].Union([_own.Node]).ToDictionary(id => id, id => urls[id].ZeroMqEndpoint));
             }
-            catch (ZeroMqException e)
+            catch (PeerLinksException e)
             {
                 throw new NodeStartException(e.Message, e);
             }
         }
         foreach (var id in urls.Keys)
         {
-            routes[id.Number] = usesZeroMq[true].Contains(id) ? _zeroMq : _tcp;
+            routes[id.Number] = usesZeroMq[true].Contains(id) ? _zeroMq!.Peers : _tcp;
         }
         _routes = routes;
     }
@@ -202,22 +216,21 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
             links.Wake, loggers));
     }
 
-    private void UseZeroMq(Dictionary<NodeId, string> members)
+    private void UseZeroMq(Dictionary<NodeId, string> endpoints)
     {
-        var keys = host.PeerKeysDirectory is { } path ? PeerKeyDirectory.Read(path, links.Name, _members) : null;
-        _zeroMq?.SetMembers(members, keys);
-        _zeroMq ??= Add(new ZeroMqPeers(
-            Limited(new ZeroMqPeersOptions
-            {
-                Self = _own.Node,
-                ClusterId = _own.ClusterId,
-                Incarnation = _own.Incarnation,
-                Identity = _own.Identity,
-                Members = members,
-                Listen = host.ListenPeerUrl.IsZeroMq ? [host.ListenPeerUrl.ZeroMqEndpoint] : [],
-                Keys = keys,
-            }),
-            links.Wake, loggers));
+        if (ZeroMq is null)
+        {
+            throw new NodeStartException(ZeroMqIsMissing);
+        }
+        var members = new ZeroMqMembers(endpoints, _members);
+        if (_zeroMq is not null)
+        {
+            _zeroMq.SetMembers(members);
+            return;
+        }
+        var opened = ZeroMq.Open(host, links, members, Limited, loggers);
+        Add(opened.Peers);
+        _zeroMq = opened;
     }
 
     private MemoryPeersOptions OptionsFor(MemoryNetwork network) => Limited(new MemoryPeersOptions

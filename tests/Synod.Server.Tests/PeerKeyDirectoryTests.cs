@@ -1,8 +1,9 @@
 using Synod.Engine;
-using Synod.Hosting.Cluster;
+using Synod.Hosting;
 using Synod.Paxos;
+using Synod.Server.Running;
 
-namespace Synod.Hosting.Tests;
+namespace Synod.Server.Tests;
 
 [Trait("System", "Linux")] // The keys come from libzmq.
 [Trait("Category", "System")]

@@ -1,15 +1,15 @@
 using Synod.Engine;
+using Synod.Hosting;
 using Synod.Paxos;
 using Synod.Transport.ZeroMq;
 
-namespace Synod.Hosting.Cluster;
+namespace Synod.Server.Running;
 
 /// <summary>
 /// The CURVE keys of the members: <c>public.keys</c> has a line <c>NAME KEY</c> for each member, and <c>NAME.secret</c>
 /// has the secret key of that member. A member needs the public keys and its own secret key.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PeerKeyDirectory
+internal static class PeerKeyDirectory
 {
     private const string PublicFile = "public.keys";
     private const string SecretEnding = ".secret";
@@ -47,7 +47,7 @@ public static class PeerKeyDirectory
 
     /// <summary>Reads the keys that a member needs.</summary>
     /// <exception cref="NodeStartException">A key is missing or unreadable; the message has the remedy.</exception>
-    internal static CurveKeys Read(string directory, string name, IReadOnlyList<InitialMember> members)
+    public static CurveKeys Read(string directory, string name, IReadOnlyList<InitialMember> members)
     {
         try
         {
@@ -74,7 +74,7 @@ public static class PeerKeyDirectory
     }
 
     /// <summary>The names of the members that have a public key; none if the file is missing.</summary>
-    internal static ICollection<string> NamesIn(string directory) =>
+    public static ICollection<string> NamesIn(string directory) =>
         Path.Combine(directory, PublicFile) is var path && File.Exists(path) ? ReadPublic(path).Keys : [];
 
     private static Dictionary<string, string> ReadPublic(string path)

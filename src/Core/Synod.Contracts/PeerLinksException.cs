@@ -1,0 +1,5 @@
+namespace Synod.Contracts;
+
+/// <summary>A transport cannot open its links. The message is one line with the remedy.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public abstract class PeerLinksException(string message, Exception? cause = null) : Exception(message, cause);
