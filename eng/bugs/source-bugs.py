@@ -29,6 +29,7 @@ SOURCES = ("src", "tools/Synod.Simulation", "tools/Synod.Simulator")
 PAXOS = "src/Core/Synod.Paxos/Multi/"
 ENGINE = "src/Core/Synod.Engine/"
 STORAGE = "src/Core/Synod.Storage/"
+DISKS = "src/Core/Synod.Paxos.Durable/Disks/"
 STORE = "src/Stores/Synod.KeyValue/"
 
 # Name, what is wrong, and the changes: file, present text, text with the bug. "BUG" is true while the bug is switched on.
@@ -612,10 +613,10 @@ BUGS += TREE_BUGS
 # Bugs in the code that the simulator replaces. Only a test with a real process finds them.
 DISK_BUGS = [
     ("disk: renamed without a sync", "a snapshot gets its name without its last sync", [
-        (STORAGE + "Disks/TemporaryFile.cs", "disk.SyncData(_handle);\n        Close();",
+        (DISKS + "TemporaryFile.cs", "disk.SyncData(_handle);\n        Close();",
          "if (!BUG) { disk.SyncData(_handle); }\n        Close();")]),
     ("disk: name without a sync", "the directory is not synced after a rename", [
-        (STORAGE + "Disks/FileDisk.cs", "PathOf(name));\n        SyncDirectory(_directory);",
+        (DISKS + "FileDisk.cs", "PathOf(name));\n        SyncDirectory(_directory);",
          "PathOf(name));\n        if (!BUG) { SyncDirectory(_directory); }")]),
 ]
 FIRST_DISK_BUG = len(BUGS) + 1

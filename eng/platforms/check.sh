@@ -11,7 +11,7 @@ usage() {
 usage: eng/platforms/check.sh CHECK...
   wine           The life of a cluster and of an application, with the build for Windows.
   wine-service   The server as a service of Windows, and the text of its commands.
-  wine-tests     The tests of Storage, Hosting and Embedding, after their build. TESTED_PROJECTS names others.
+  wine-tests     The tests of the disks, Storage, Hosting and Embedding, after their build. TESTED_PROJECTS names others.
   musl           The life, with the build for Alpine.
   arm64          The life, with one member for arm64 beside two for x64.
   downloads      The archive and the Debian package for x64. It needs root, and leaves this machine unchanged.
@@ -63,7 +63,7 @@ check_wine_tests() {
   local name folder status=0
   publish eng/platforms/TestRunner win-x64 "$work/runner"
   start_wine
-  for name in ${TESTED_PROJECTS:-Storage Hosting Embedding}; do
+  for name in ${TESTED_PROJECTS:-Paxos.Durable Storage Hosting Embedding}; do
     folder=$(dirname "$(find tests -maxdepth 3 -name "Synod.$name.Tests.csproj")")
     # shellcheck disable=SC2046 # Each line is an option and its value.
     timeout 30m wine "$work/runner/TestRunner.exe" "$folder/bin/Release/net10.0/Synod.$name.Tests.dll" \

@@ -206,7 +206,7 @@ check_platforms() {
 }
 
 long_windows() {
-  build_projects Synod.Storage.Tests Synod.Hosting.Tests Synod.Embedding.Tests &&
+  build_projects Synod.Paxos.Durable.Tests Synod.Storage.Tests Synod.Hosting.Tests Synod.Embedding.Tests &&
     check_platforms wine wine-service wine-tests
 }
 

@@ -6,6 +6,7 @@ public sealed class LayerTests
     private static readonly Dictionary<string, int> Layers = new()
     {
         ["Synod.Paxos"] = 0,
+        ["Synod.Paxos.Durable"] = 1,
         ["Synod.Contracts"] = 1,
         ["Synod.Protocol.Etcd"] = 1,
         ["Synod.Protocol.ZeroMq"] = 1,
@@ -44,7 +45,8 @@ public sealed class LayerTests
     private static readonly Dictionary<string, string> Impure = new()
     {
         ["Synod.Protocol.Etcd"] = "generated messages, which override GetHashCode",
-        ["Synod.Storage"] = "contains the real disks beside the pure recovery table",
+        ["Synod.Paxos.Durable"] = "contains the real disks",
+        ["Synod.Storage"] = "contains the real file system beside the pure recovery table",
         ["Synod.Transport"] = "contains the sockets",
         ["Synod.Transport.ZeroMq"] = "contains the sockets",
         ["Synod.Api.Console"] = "serves requests asynchronously",

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Numerics;
+using Synod.Contracts;
 using Synod.Paxos.Codec;
 using Synod.Paxos.Multi;
 
@@ -35,7 +35,7 @@ public static class PaxosCodec
         {
             throw new ArgumentException(e.Message, nameof(item), e);
         }
-        var checksum = ChecksumOf(writer.Written);
+        var checksum = Crc32C.Of(writer.Written);
         BinaryPrimitives.WriteUInt32LittleEndian(writer.Take(ChecksumBytes), checksum);
         return writer.Written.ToArray();
     }
@@ -53,7 +53,7 @@ public static class PaxosCodec
     {
         RequireLength(frame.Length);
         var content = frame[..^ChecksumBytes];
-        if (ChecksumOf(content) != BinaryPrimitives.ReadUInt32LittleEndian(frame[^ChecksumBytes..]))
+        if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(frame[^ChecksumBytes..]))
         {
             throw new FormatException("The checksum is wrong: the bytes are damaged, or are not exactly one frame.");
         }
@@ -89,15 +89,5 @@ public static class PaxosCodec
         {
             throw new FormatException($"A frame has {FrameBytesMin} to {FrameBytesMax} bytes, not {bytes}.");
         }
-    }
-
-    private static uint ChecksumOf(ReadOnlySpan<byte> bytes)
-    {
-        var checksum = uint.MaxValue;
-        foreach (var next in bytes)
-        {
-            checksum = BitOperations.Crc32C(checksum, next);
-        }
-        return ~checksum;
     }
 }

@@ -28,6 +28,7 @@ internal static partial class ReleasedPrograms
             "string? result = null; try { await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None); }"
             + " catch (SynodException e) { result = e.Message; } if (result is not null)"),
         ("KeyRange.Prefix(\"locks/\")", "KeyRange.Prefix(\"locks/\")", "KeyRange.Prefix(\"locks/\").WithLocks()"),
+        ("Synod.Storage", """<ProjectReference Include="../../src/Core/Synod.Storage/Synod.Storage.csproj" />""", ""),
     ];
 
     /// <summary>The exercise uses the explorer, which is no package.</summary>
@@ -59,14 +60,15 @@ internal static partial class ReleasedPrograms
         Directory.Move(Path.Combine(root, "templates", "content"), template);
 
         var projects = FilesOf("*.csproj");
-        var version = feed.VersionOf("Synod");
-        Edit(projects, text => UsePackages(text, version));
+        string[] sources = [.. FilesOf("*.cs"), .. projects];
         foreach (var (code, old, @new) in UpgradeSteps)
         {
             Assert.Contains(code, old, StringComparison.Ordinal);
             Assert.True(Release.HasStep(code), $"The changelog must give the upgrade step for `{code}`.");
-            Assert.NotEqual(0, Edit(FilesOf("*.cs"), text => text.Replace(old, @new, StringComparison.Ordinal)));
+            Assert.NotEqual(0, Edit(sources, text => text.Replace(old, @new, StringComparison.Ordinal)));
         }
+        var version = feed.VersionOf("Synod");
+        Edit(projects, text => UsePackages(text, version));
 
         var solution = Path.Combine(feed.Directory, "released.slnx");
         await File.WriteAllLinesAsync(

@@ -1,9 +1,11 @@
+using Synod.Storage.Disks;
+
 namespace Synod.Storage.Format;
 
 /// <summary>Names of the journal's files: segments are <c>journal-0000000000000001</c> and so on.</summary>
 internal static class SegmentName
 {
-    internal const string MarkFile = "journal-mark";
+    internal const string MarkFile = FileDisk.MarkFile;
 
     private const string Prefix = "journal-";
 

@@ -57,7 +57,7 @@ public class MemberOnDiskTests
         Assert.True(outbox.TryTake(out var promise));
         Assert.Equal(new Ballot(1, B, 1), promise.Ballot);
         medium.LosePower();
-        Assert.Equal(member.State, Rebuilt(DurableScenarioTests.Open(medium).State).State);
+        Assert.Equal(member.State, Rebuilt(new AlternatingStore(medium.Open(), "paxos").State).State);
     }
 
     [Fact]

@@ -1,16 +1,15 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Synod.Contracts;
-using Synod.Paxos;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Durable;
 using Synod.Storage.Identity;
-using static Synod.Storage.Tests.Durable.DurableScenarioTests;
+using static Synod.Paxos.Durable.Tests.DurableScenarioTests;
 
-namespace Synod.Storage.Tests.Durable;
+namespace Synod.Paxos.Durable.Tests;
 
 public class AlternatingStoreTests
 {

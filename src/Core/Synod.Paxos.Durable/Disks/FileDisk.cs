@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
 using Synod.Contracts;
 using Synod.Paxos;
-using Synod.Storage.Format;
 
 namespace Synod.Storage.Disks;
 
@@ -24,6 +23,9 @@ public abstract class FileDisk : IDisk, IDisposable
 
     /// <summary>The file that is locked while the directory is in use.</summary>
     internal const string LockFile = "LOCK";
+
+    /// <summary>The mark of a journal: the only file that is written whole, and later overwritten.</summary>
+    internal const string MarkFile = "journal-mark";
 
     private static readonly Memory<byte> s_zeros = AlignedMemory.Allocate(FillPace.LargeStepBytes);
 
@@ -262,7 +264,7 @@ public abstract class FileDisk : IDisk, IDisposable
                 break;
             case DiskOperation.ReplaceWhole:
                 CloseHandle(request.Name);
-                var (bytes, isMark) = (request.Bytes, request.Name == SegmentName.MarkFile);
+                var (bytes, isMark) = (request.Bytes, request.Name == MarkFile);
                 Create(request.Name, file =>
                 {
                     if (isMark)

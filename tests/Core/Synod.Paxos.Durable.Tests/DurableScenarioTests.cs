@@ -6,7 +6,7 @@ using Synod.Storage.Disks;
 using Synod.Storage.Durable;
 using Synod.Storage.Identity;
 
-namespace Synod.Storage.Tests.Durable;
+namespace Synod.Paxos.Durable.Tests;
 
 /// <summary>
 /// Scenarios 65 to 77: the two-file store of known implementations. They write odd serials to file a and even ones to

@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 using Synod.Storage.Disks;
 
-namespace Synod.Storage.Tests;
+namespace Synod.Paxos.Durable.Tests;
 
 [SupportedOSPlatform("linux")]
 [Trait("System", "Linux")]

@@ -1,6 +1,7 @@
 using System.Text;
+using Synod.Contracts;
 
-namespace Synod.Contracts.Tests;
+namespace Synod.Paxos.Tests;
 
 public sealed class Crc32CTests
 {

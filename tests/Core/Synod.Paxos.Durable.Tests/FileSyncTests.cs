@@ -1,6 +1,6 @@
 using Synod.Storage.Disks;
 
-namespace Synod.Storage.Tests;
+namespace Synod.Paxos.Durable.Tests;
 
 /// <summary>The choice between the two syncs of macOS, with the error numbers of that system.</summary>
 public sealed class FileSyncTests

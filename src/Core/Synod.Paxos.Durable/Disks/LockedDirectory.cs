@@ -1,6 +1,5 @@
 using Microsoft.Win32.SafeHandles;
 using Synod.Contracts;
-using Synod.Storage.Format;
 using Synod.Storage.Identity;
 
 namespace Synod.Storage.Disks;
@@ -39,7 +38,7 @@ public sealed class LockedDirectory : IDataFiles
             if (!_portable && OperatingSystem.IsLinux())
             {
                 // A mark of an earlier release, or a copied one, lacks the flag. Unlike segments, it is never replaced.
-                CopyOnWrite.Exclude(System.IO.Path.Combine(Path, SegmentName.MarkFile));
+                CopyOnWrite.Exclude(System.IO.Path.Combine(Path, FileDisk.MarkFile));
             }
             DirectorySync.Run(Path); // The files that are listed from now on still exist after a crash.
         }

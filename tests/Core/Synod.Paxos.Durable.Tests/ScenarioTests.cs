@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 
-namespace Synod.Storage.Tests.Durable;
+namespace Synod.Paxos.Durable.Tests;
 
 /// <summary>The scenarios of known implementations are numbered 1 to 83; those of the durable store are here.</summary>
 public class ScenarioTests

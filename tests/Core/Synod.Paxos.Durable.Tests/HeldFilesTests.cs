@@ -1,7 +1,7 @@
 using Synod.Contracts;
 using Synod.Storage.Disks;
 
-namespace Synod.Storage.Tests;
+namespace Synod.Paxos.Durable.Tests;
 
 /// <summary>Another program, such as a virus scanner, holds a file. Only Windows refuses anything then.</summary>
 public sealed class HeldFilesTests : IDisposable

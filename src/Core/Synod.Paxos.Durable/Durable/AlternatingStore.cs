@@ -7,7 +7,7 @@ namespace Synod.Storage.Durable;
 
 /// <summary>
 /// A small store for the durable state of single-decree Paxos, or for any other small state that is saved as a whole.
-/// It keeps the two latest saves in two files. For many saves per second use the journal.
+/// It keeps the two latest saves in two files.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 using Synod.Contracts;
 using Synod.Storage.Disks;
 
-namespace Synod.Storage.Tests;
+namespace Synod.Paxos.Durable.Tests;
 
 public sealed class FillPaceTests
 {

@@ -1,7 +1,7 @@
 using Synod.Contracts;
 using Synod.Storage.Durable;
 
-namespace Synod.Storage.Tests.Durable;
+namespace Synod.Paxos.Durable.Tests;
 
 /// <summary>
 /// A store with a planted bug (P5), as in a known implementation. It overwrites two files alternately, and switches to
