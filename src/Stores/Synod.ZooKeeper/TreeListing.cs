@@ -25,6 +25,9 @@ public static class TreeListing
 
     private const int StartBytesMax = 200;
 
+    /// <summary>Whether this is the state of the tree's group.</summary>
+    public static bool IsTree(IStateMachine state) => state is TreeState;
+
     /// <summary>Lists children in the order of their paths.</summary>
     /// <param name="state">The state of the group.</param>
     /// <param name="prefix">The start of their paths. Its last slash ends the path of their parent.</param>

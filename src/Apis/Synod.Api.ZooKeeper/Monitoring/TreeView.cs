@@ -15,7 +15,7 @@ internal sealed class TreeView : IStoreView
 
     public string Page => "tree";
 
-    public bool Shows(IStateMachine state) => state is TreeState;
+    public bool Shows(IStateMachine state) => TreeListing.IsTree(state);
 
     public long? BytesOf(IStateMachine state) => null;
 
