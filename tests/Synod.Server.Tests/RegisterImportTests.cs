@@ -33,9 +33,9 @@ public sealed class RegisterImportTests
     [InlineData("SET a b\rSET c d\r", "line 1: the line contains a carriage return")]
     [InlineData("# Note\rSET a b\nSET c d", "line 1: the line contains a carriage return")]
     [InlineData("SET\u00A0a b", "line 1: the name of the command has a space")]
-    [InlineData("S\0E\0T\0", "line 1: the file is in UTF-16")]
+    [InlineData("S\0E\0T\0", "line 1: the line has a zero byte, so the file is not text in UTF-8")]
     [InlineData("SET a b\nmulti\nINCR a\n", "line 2: the file ends before the EXEC")]
-    [InlineData("REDIS0011", "line 1: this is an RDB file")]
+    [InlineData("REDIS0011\u00FA\tredis-ver", "line 1: the name of the command has a space or a special character")]
     [InlineData(Set + "*3\r\n$3\r\nSE", "line 8: the file ends inside this command")]
     [InlineData(Set + "*2\r\n$3\r\nDEL\r\n$1\r\nab\r\n", "line 12: the value does not have the 1 bytes")]
     [InlineData("*2\r\n$3\r\nDEL\r\nab\r\n", "line 4: $ and a length")]
@@ -46,7 +46,7 @@ public sealed class RegisterImportTests
     }
 
     [Fact]
-    public void A_compressed_file_is_named_as_such()
+    public void A_compressed_file_is_refused_with_the_remedy()
     {
         using var file = new MemoryStream();
         using (var gzip = new GZipStream(file, CompressionMode.Compress, leaveOpen: true))
@@ -55,7 +55,7 @@ public sealed class RegisterImportTests
         }
         file.Position = 0;
         var refusal = Assert.Throws<UserErrorException>(() => RegisterImport.Check(file));
-        Assert.StartsWith("the file is packed with gzip", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Unpack a packed file", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -55,7 +55,9 @@ internal static class RegisterImport
             lastLine = command.Line;
             if (command.Words[0] is [] || command.Words[0].AsSpan().ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             {
-                throw new InvalidDataException($"line {lastLine}: the name of the command has a space or a special character");
+                throw new InvalidDataException(
+                    $"line {lastLine}: the name of the command has a space or a special character. The file must be "
+                    + "text in UTF-8; unpack a packed file, and import an RDB file by its path");
             }
             if (MarkOf(command) is { } mark)
             {

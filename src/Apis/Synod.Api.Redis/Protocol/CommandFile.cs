@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace Synod.Api.Redis.Protocol;
 
@@ -18,9 +19,6 @@ public sealed class CommandFile(Stream stream)
 {
     private const int WordsMax = 1 << 20;
     private const int WordBytesMax = 64 << 20;
-
-    /// <summary>The place at which an archive of tar names its format.</summary>
-    private const int TarNameOffset = 257;
 
     /// <summary>The longest typed line. It has room for the largest value with an escape for each byte.</summary>
     private const int LineBytesMax = RespLimits.CommandBytesMax;
@@ -58,28 +56,20 @@ public sealed class CommandFile(Stream stream)
         return null;
     }
 
-    private static ReadOnlySpan<byte> WithoutByteOrderMark(ReadOnlySpan<byte> line) => line switch
-    {
-        [0xEF, 0xBB, 0xBF, .. var rest] => rest,
-        [0x1F, 0x8B, ..] => throw Packed("gzip"),
-        [0x28, 0xB5, 0x2F, 0xFD, ..] => throw Packed("zstd"),
-        [0x04, 0x22, 0x4D, 0x18, ..] => throw Packed("lz4"),
-        [0xFD, (byte)'7', (byte)'z', ..] => throw Packed("xz"),
-        [(byte)'B', (byte)'Z', (byte)'h', ..] => throw Packed("bzip2"),
-        [(byte)'P', (byte)'K', 3, 4, ..] => throw Packed("zip"),
-        _ when line.IndexOf("\0ustar"u8) == TarNameOffset - 1 => throw Packed("tar"),
-        [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [_, 0, ..] or [0, ..] =>
-            throw Invalid(1, "the file is in UTF-16, or is not text; save it as UTF-8"),
-        _ when line.StartsWith("REDIS0"u8) || line.StartsWith("VALKEY0"u8) =>
-            throw Invalid(1, "this is an RDB file, which has no commands; save it, and import it by its path"),
-        _ => line,
-    };
+    private static ReadOnlySpan<byte> WithoutByteOrderMark(ReadOnlySpan<byte> line) =>
+        line.StartsWith(Encoding.UTF8.Preamble) ? line[Encoding.UTF8.Preamble.Length..] : line;
 
     private List<byte[]> Split(long line, ReadOnlySpan<byte> text)
     {
-        if (text.Contains((byte)'\r') || text.Contains((byte)0))
+        if (text.Contains((byte)0))
         {
-            throw Invalid(line, "the line contains a carriage return or a zero byte; save the file as text with line feeds");
+            throw Invalid(
+                line, "the line has a zero byte, so the file is not text in UTF-8. Unpack a packed file, save a text "
+                + "as UTF-8, and import an RDB file by its path");
+        }
+        if (text.Contains((byte)'\r'))
+        {
+            throw Invalid(line, "the line contains a carriage return; save the file as text with line feeds");
         }
         return _typed.TrySplit(text)
             ? [.. Enumerable.Range(0, _typed.Count).Select(index => _typed[index].ToArray())]
@@ -161,9 +151,6 @@ public sealed class CommandFile(Stream stream)
 
     private static InvalidDataException Damaged(long line) => Invalid(
         line, "the file is damaged here; redis-check-aof --fix on a copy removes this line and all that follow");
-
-    private static InvalidDataException Packed(string program) =>
-        new($"the file is packed with {program}; unpack it, and import the result");
 
     private static InvalidDataException Invalid(long line, string cause) => new($"line {line}: {cause}");
 }
