@@ -126,7 +126,8 @@ public sealed class EtcdSettingsTests
     [InlineData("client-transport-security: &a\n  client-transport-security: *a",
         "x: client-transport-security is not a setting")]
     [InlineData("name: \"a\\0b\"", "x: name has a null character")]
-    [InlineData("{\"name\": \"\\ud800\"}", "--config-file: x has a text that is no valid Unicode")]
+    [InlineData("{\"name\": \"\\ud800\"}", "--config-file: x is neither JSON nor YAML (line 1)")]
+    [InlineData("{\n\"name\" n1}", "--config-file: x is neither JSON nor YAML (line 2)")]
     public void A_mistake_in_a_yaml_file_is_one_line(string file, string line)
     {
         var sources = SettingSources.Gather(

@@ -181,12 +181,14 @@ public sealed class ServeOptionsTests
     }
 
     [Theory]
-    [InlineData("""{"nme": "x"}""", "x.json: nme is not a setting; did you mean name?")]
-    [InlineData("""{"name": null}""", "x.json: name must be a text, a number or a list of texts")]
-    [InlineData("[]", "--config-file: x.json is not a JSON object: write {\"name\": \"n1\", ...}")]
-    [InlineData("{\n\"name\" n1}", "--config-file: x.json is not JSON (line 2): write {\"name\": \"n1\", ...}")]
+    [InlineData("""{"nme": "x"}""", "x.json: nme is not a setting (line 1); did you mean name?")]
+    [InlineData("""{"name": {}}""", "x.json: name must be a text, a number or a list of texts (line 1)")]
+    [InlineData("[]", "--config-file: x.json has no settings: write name: n1")]
+    [InlineData("{\n// The name\n\"name\": \"n1\"}",
+        "--config-file: x.json is neither JSON nor YAML (line 2): begin a comment with #")]
     [InlineData("""{"election-timeout": 1}""",
-        "x.json: election-timeout: 1 ms is too short: it must be at least 5 times the heartbeat-interval of 100 ms")]
+        "x.json: election-timeout (line 1): 1 ms is too short: it must be at least 5 times the heartbeat-interval of "
+        + "100 ms")]
     public void A_mistake_in_the_file_is_one_line_that_names_the_place(string file, string line)
     {
         var sources = SettingSources.Gather(

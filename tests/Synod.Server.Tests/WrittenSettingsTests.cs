@@ -1,3 +1,4 @@
+using Synod.Server.CommandLine;
 using Synod.Server.Serving;
 
 namespace Synod.Server.Tests;
@@ -55,6 +56,7 @@ public sealed class WrittenSettingsTests
 
     [Theory]
     [InlineData("name: a\ndata-dir: d\nname: b", "--config-file: x sets name a second time (line 3): remove one")]
+    [InlineData("""{"name": "a", "name": "b"}""", "--config-file: x sets name a second time (line 1): remove one")]
     [InlineData("name: a\ndata_dir: d", "x: data_dir is not a setting (line 2); did you mean data-dir?")]
     [InlineData("peer-transport-security:\n\tcert-file: a",
         "--config-file: x is neither JSON nor YAML (line 2): indent with spaces, not with tabs")]
@@ -71,13 +73,43 @@ public sealed class WrittenSettingsTests
     }
 
     [Theory]
-    [InlineData("""{"name": "a", "name": "b"}""", "x: name is set twice")]
     [InlineData("name: a\n---\ndata-dir: d", "which are ignored (line 3)")]
     [InlineData("# name: a", "x has no settings")]
     [InlineData("data-dir: $HOME/shop", "[$HOME/shop] is used as written")]
     [InlineData("data-dir: '\"/data\"'", "[\"/data\"] is used as written")]
     public void A_probable_mistake_that_starts_a_node_is_a_warning(string file, string text) =>
         Assert.Contains(text, Assert.Single(Good(file).Warnings), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("""{"name":"n1","data-dir":"\/d\u00e4\ud83d\ude00","election-timeout":2000}""")]
+    [InlineData("{\r\n\t\"name\" : \"n1\",\r\n\t\"data-dir\": \"/dä😀\",\r\n\t\"election-timeout\":\t2000,\r\n}\r\n")]
+    [InlineData("{name: n1, data-dir: /dä😀, election-timeout: 2000, cors: null}")]
+    public void A_JSON_object_is_read_in_each_layout(string file)
+    {
+        var node = Good(file).Node;
+        Assert.Equal(("n1", 2000), (node.Name, (int)node.ElectionTimeout.TotalMilliseconds));
+        Assert.EndsWith("dä😀", node.DataDirectory, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("~")]
+    [InlineData("it's \"a\": #b")]
+    [InlineData("two\nlines")]
+    [InlineData(@"C:\Grüße\new")]
+    public void A_written_setting_is_read_as_it_was(string value)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            UserFiles.WriteSettings(file, "A comment", [new("name", value)]);
+            Assert.Equal(value, UserFiles.ReadSettings(file)["name"]);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
 
     [Fact]
     public void Variables_that_Kubernetes_sets_for_services_are_no_misspelt_settings()

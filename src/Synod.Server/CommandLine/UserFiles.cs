@@ -1,7 +1,10 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Synod.Server.Serving;
 using Synod.Transport.Tls;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 
 namespace Synod.Server.CommandLine;
 
@@ -65,9 +68,23 @@ internal static class UserFiles
 
     public static void WriteSettings(string path, string comment, IEnumerable<KeyValuePair<string, string>> values)
     {
-        var lines = values.Select(static each =>
-            $"{each.Key}: '{each.Value.Replace("'", "''", StringComparison.Ordinal)}'\n");
-        Write(path, $"# {comment}\n{string.Concat(lines)}");
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var yaml = new Emitter(text, new EmitterSettings().WithNewLine("\n"));
+        yaml.Emit(new StreamStart());
+        yaml.Emit(new DocumentStart());
+        yaml.Emit(new MappingStart());
+        foreach (var (name, value) in values)
+        {
+            yaml.Emit(new Scalar(name));
+            // Without quotes, a reader would take the text null for a missing value.
+            yaml.Emit(new Scalar(
+                AnchorName.Empty, TagName.Empty, value, ScalarStyle.SingleQuoted, isPlainImplicit: true,
+                isQuotedImplicit: true));
+        }
+        yaml.Emit(new MappingEnd());
+        yaml.Emit(new DocumentEnd(isImplicit: true));
+        yaml.Emit(new StreamEnd());
+        Write(path, $"# {comment}\n{text}");
     }
 
     /// <summary>Replaces a file in one step. Only its owner can read it.</summary>

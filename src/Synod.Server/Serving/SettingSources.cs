@@ -164,7 +164,7 @@ internal sealed class SettingSources
     private void Take(FileSetting setting, string origin)
     {
         var (name, text) = (setting.Name, setting.Text);
-        var line = setting.Line is { } number ? $" (line {number})" : "";
+        var line = $" (line {setting.Line})";
         var known = EtcdSettings.Names.Contains(name) ? name : _settings.Find(name)?.Name;
         if (known is null)
         {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -7,14 +6,12 @@ namespace Synod.Server.Serving;
 /// <summary>One entry of a settings file.</summary>
 /// <param name="Name">The name of its flag.</param>
 /// <param name="Text">The value; null if it is neither a text, a number nor a list of texts.</param>
-/// <param name="Line">Its line; null in JSON, whose parser does not keep lines.</param>
-internal sealed record FileSetting(string Name, string? Text, long? Line = null);
+/// <param name="Line">Its line.</param>
+internal sealed record FileSetting(string Name, string? Text, long Line);
 
-/// <summary>Reads the settings in a file: a JSON object, or YAML as for etcd.</summary>
+/// <summary>Reads the settings in a file: YAML as for etcd. A JSON object is YAML too.</summary>
 internal static class SettingsFile
 {
-    private const string Example = "write {\"name\": \"n1\", ...}";
-
     /// <summary>etcd's sections, and the prefix of the flags for the settings in them.</summary>
     private static readonly Dictionary<string, string> s_sections = new(StringComparer.Ordinal)
     {
@@ -39,45 +36,10 @@ internal static class SettingsFile
     /// </exception>
     public static IReadOnlyList<FileSetting> Read(string text, out string? warning)
     {
-        warning = null;
-        var settings = text.AsSpan().TrimStart() is ['{' or '[' or '/', ..]
-            ? ReadJson(text) : ReadYaml(text, out warning);
+        var settings = ReadYaml(text, out warning);
         warning ??= settings.Count == 0 ? "has no settings, so the defaults are used" : null;
         return settings;
     }
-
-    private static List<FileSetting> ReadJson(string text)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(text, new JsonDocumentOptions
-            {
-                CommentHandling = JsonCommentHandling.Skip,
-                AllowTrailingCommas = true,
-            });
-            return document.RootElement.ValueKind == JsonValueKind.Object
-                ? [.. document.RootElement.EnumerateObject()
-                    .Select(property => new FileSetting(property.Name, TextOf(property.Value)))]
-                : throw new FormatException($"is not a JSON object: {Example}");
-        }
-        catch (InvalidOperationException)
-        {
-            throw new FormatException("has a text that is no valid Unicode");
-        }
-        catch (JsonException e)
-        {
-            throw new FormatException($"is not JSON (line {(e.LineNumber ?? 0) + 1}): {Example}");
-        }
-    }
-
-    private static string? TextOf(JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.String => value.GetString(),
-        JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
-        JsonValueKind.Array when value.EnumerateArray().All(item => item.ValueKind == JsonValueKind.String) =>
-            string.Join(',', value.EnumerateArray().Select(item => item.GetString())),
-        _ => null,
-    };
 
     private static List<FileSetting> ReadYaml(string text, out string? warning)
     {
@@ -119,6 +81,7 @@ internal static class SettingsFile
     private static string? CauseIn(string line) =>
         line.TrimStart(' ').StartsWith('\t') ? "indent with spaces, not with tabs"
         : line.StartsWith("```", StringComparison.Ordinal) ? "remove the lines with ```"
+        : line.TrimStart().StartsWith("//", StringComparison.Ordinal) ? "begin a comment with #"
         : line.Contains(":\u00A0", StringComparison.Ordinal) ? "replace the no-break space after the colon by a space"
         : null;
 
@@ -136,13 +99,17 @@ internal static class SettingsFile
                     yield return setting;
                 }
             }
-            else if (value is not YamlScalarNode { Value: null or "" or "~" or "null" })
+            else if (!IsEmpty(value))
             {
                 // Settings without a value are ignored; etcd's example file has many.
                 yield return new FileSetting(name, TextOf(value), key.Start.Line);
             }
         }
     }
+
+    private static bool IsEmpty(YamlNode value) =>
+        value is YamlScalarNode { Value: null or "" }
+            or YamlScalarNode { Value: "~" or "null", Style: ScalarStyle.Plain };
 
     private static string? TextOf(YamlNode value) => value switch
     {
