@@ -26,10 +26,7 @@ if (OperatingSystem.IsWindows())
 {
     WindowsConsole.Prepare();
 }
-else
-{
-    Console.OutputEncoding = Encoding.UTF8; // The character set of a locale would replace letters in exported text.
-}
+Console.OutputEncoding = Encoding.UTF8; // A locale or an old code page would replace letters in exported text.
 if (OperatingSystem.IsLinux() && OwnArguments.FirstOtherThanUtf8(args) is { } place)
 {
     await Console.Error.WriteLineAsync(

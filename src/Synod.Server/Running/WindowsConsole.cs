@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
-using System.Text;
 
 namespace Synod.Server.Running;
 
@@ -18,34 +17,11 @@ internal static partial class WindowsConsole
     /// <summary>Call it before the first use of the console.</summary>
     public static void Prepare()
     {
-        UseUnicode();
         // The classic console prints escape sequences as text, unless a program asks for them.
         var output = GetStdHandle(StandardOutput);
         if (GetConsoleMode(output, out var mode) && !SetConsoleMode(output, mode | EscapeSequences))
         {
             Environment.SetEnvironmentVariable("TERM", "dumb"); // This turns off colours and the live view.
-        }
-    }
-
-    /// <summary>
-    /// .NET uses an old code page by default, which changes keys and values. Pipes and files get UTF-8 instead. The
-    /// console gets UTF-16, because any other encoding would also change the code page of the user's shell.
-    /// </summary>
-    private static void UseUnicode()
-    {
-        var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
-        (Console.InputEncoding, Console.OutputEncoding) = (Encoding.Unicode, Encoding.Unicode);
-        if (Console.IsInputRedirected)
-        {
-            Console.SetIn(new StreamReader(Console.OpenStandardInput(), utf8));
-        }
-        if (Console.IsOutputRedirected)
-        {
-            Console.SetOut(new StreamWriter(Console.OpenStandardOutput(), utf8) { AutoFlush = true });
-        }
-        if (Console.IsErrorRedirected)
-        {
-            Console.SetError(new StreamWriter(Console.OpenStandardError(), utf8) { AutoFlush = true });
         }
     }
 
