@@ -29,9 +29,10 @@ internal readonly record struct ValueAnswer(ValueStatus Status, ulong Version = 
 {
     private const int HeadBytes = 1 + sizeof(ulong);
 
-    public RegisterFailure? Failure => Status == ValueStatus.Failed ? (RegisterFailure)(byte)Version : null;
+    /// <summary>Why the status is <see cref="ValueStatus.Failed"/>; null for any other status.</summary>
+    public RegisterFailure? Failure { get; private init; }
 
-    public static ValueAnswer Of(RegisterFailure failure) => new(ValueStatus.Failed, (ulong)failure);
+    public static ValueAnswer Of(RegisterFailure failure) => new(ValueStatus.Failed) { Failure = failure };
 
     public static ValueAnswer Of(in RegisterView state) => state.Payload.GetValueOrDefault().Span switch
     {
@@ -51,14 +52,18 @@ internal readonly record struct ValueAnswer(ValueStatus Status, ulong Version = 
         {
             return Of(IsRedisError(bytes) ? RegisterFailure.NotServing : RegisterFailure.Unknown);
         }
-        return new((ValueStatus)bytes[0], BinaryPrimitives.ReadUInt64LittleEndian(bytes[1..]), outcome[HeadBytes..]);
+        var status = (ValueStatus)bytes[0];
+        return status == ValueStatus.Failed
+            ? Of((RegisterFailure)bytes[1])
+            : new(status, BinaryPrimitives.ReadUInt64LittleEndian(bytes[1..]), outcome[HeadBytes..]);
     }
 
+    /// <summary>The bytes are the status, eight for the version or for the failure, and the value.</summary>
     public byte[] Encode()
     {
         var bytes = new byte[HeadBytes + Value.Length];
         bytes[0] = (byte)Status;
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(1), Version);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(1), Failure is { } failure ? (ulong)failure : Version);
         Value.Span.CopyTo(bytes.AsSpan(HeadBytes));
         return bytes;
     }

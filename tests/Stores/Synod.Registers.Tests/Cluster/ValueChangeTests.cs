@@ -69,6 +69,16 @@ public sealed class ValueChangeTests
         Assert.Equal(ValueStatus.Done, Update(contender: 1, version).Status);
     }
 
+    [Fact]
+    public void A_failed_answer_has_no_version_and_keeps_its_bytes()
+    {
+        byte[] bytes = [5, 7, 0, 0, 0, 0, 0, 0, 0];
+        var read = ValueAnswer.Read(bytes);
+        Assert.Equal(RegisterFailure.NoMemory, read.Failure);
+        Assert.Equal(0UL, read.Version);
+        Assert.Equal(bytes, ValueAnswer.Of(RegisterFailure.NoMemory).Encode());
+    }
+
     private ValueAnswer Update(ulong contender, ulong expected) => Send("key", new(ValueOperation.Update)
     {
         ExpectedVersion = expected,
