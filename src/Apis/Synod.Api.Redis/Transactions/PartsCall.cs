@@ -76,9 +76,9 @@ internal sealed class PartsCall(ExecParts parts, HashSet<int> heavy)
         End(ComputeCall.ErrorOf(FailureText.OfChange(failure)));
     }
 
-    /// <summary>A heavy part fills the window, so the next step waits for its end.</summary>
-    internal override int LengthCreatedBy(ReadOnlySpan<byte> change) =>
-        HasHeavyParts && new Arguments(change).Halvings == 1 ? int.MaxValue / 2 : RedisChanges.LengthCreatedBy(change);
+    internal override int LengthCreatedBy(ReadOnlySpan<byte> change) => RedisChanges.LengthCreatedBy(change);
+
+    internal override bool IsHeavy(ReadOnlySpan<byte> change) => HasHeavyParts && new Arguments(change).Halvings == 1;
 
     internal override void Applied() => WhenFree?.Invoke();
 

@@ -77,6 +77,9 @@ public abstract class ChangesRequest(
 
     /// <summary>The length of the value that a short change creates, or 0. It limits the open steps.</summary>
     internal virtual int LengthCreatedBy(ReadOnlySpan<byte> change) => 0;
+
+    /// <summary>Whether a change computes so long that no further step may begin before its end.</summary>
+    internal virtual bool IsHeavy(ReadOnlySpan<byte> change) => false;
 }
 
 /// <summary>Computes the next states of several registers from all their present states.</summary>

@@ -119,9 +119,16 @@ internal sealed class RunningTransaction : StepOwner
             _ => new TransactionStep(kind, Id),
         };
         var waits = Request.Waits && _coordinator.Phase == CoordinatorPhase.Waiting;
-        var createdBytes = kind == StepKind.Lock && Request is ChangesRequest changes
-            ? changes.LengthCreatedBy(changes.Changes[index].Span) : 0;
-        return new StepRequest(Exchange, this, Request.Keys[index], step, waits, createdBytes) { Register = register };
+        if (kind == StepKind.Lock && Request is ChangesRequest changes)
+        {
+            var change = changes.Changes[index].Span;
+            return new StepRequest(Exchange, this, Request.Keys[index], step, waits, changes.LengthCreatedBy(change))
+            {
+                Register = register,
+                IsHeavy = changes.IsHeavy(change),
+            };
+        }
+        return new StepRequest(Exchange, this, Request.Keys[index], step, waits) { Register = register };
     }
 
     /// <summary>The <see cref="IntentReserve"/> has counted the memory of the lists.</summary>

@@ -41,6 +41,9 @@ internal sealed class StepRequest(
     /// <summary>Whether the step runs a change, whose result can have any length.</summary>
     public bool Computes { get; } = step is { Kind: StepKind.Lock, Data: not null };
 
+    /// <inheritdoc cref="ChangesRequest.IsHeavy"/>
+    public bool IsHeavy { get; init; }
+
     /// <summary>The bytes of the step and of the longer value: the one before it, or the one it creates.</summary>
     public int KnownBytes { get; set; }
 

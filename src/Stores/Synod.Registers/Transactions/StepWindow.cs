@@ -13,17 +13,22 @@ internal sealed class StepWindow(TransactionExchange exchange)
     private const int ReadFactor = 4;
 
     private long _bytes;
+    private int _heavySteps;
 
     /// <summary>By how much the last changes have exceeded their estimate, on average. Null before the first.</summary>
     private int? _growth;
 
-    public bool HasRoom => _bytes < exchange.Options.StepBytesMax;
+    public bool HasRoom => _heavySteps == 0 && _bytes < exchange.Options.StepBytesMax;
 
     /// <summary>Counts a step before it is sent.</summary>
     public StepRequest Add(StepRequest step)
     {
         step.KnownBytes = Math.Max(exchange.LengthOf(step.Key.Span), step.CreatedBytes) + step.Change.Length;
         _bytes += step.CountedBytes = step.KnownBytes + (step.Computes ? _growth ?? 0 : 0);
+        if (step.IsHeavy)
+        {
+            _heavySteps++;
+        }
         return step;
     }
 
@@ -37,6 +42,10 @@ internal sealed class StepWindow(TransactionExchange exchange)
     public void Remove(RegisterRequest ended)
     {
         _bytes -= ended is StepRead read ? read.CountedBytes : ((StepRequest)ended).CountedBytes;
+        if (ended is StepRequest { IsHeavy: true })
+        {
+            _heavySteps--;
+        }
         if (ended is StepRequest { Computes: true } step)
         {
             // A short change can create a long value. The next changes of its transaction probably do the same.

@@ -126,7 +126,7 @@ public sealed class WorkShareTests(RedisUnderTest server) : IClassFixture<RedisU
         server.Registers.FailureOf = request =>
         {
             alone.AddRange(request is ChangesRequest parts
-                ? [parts.Changes.Count(change => parts.LengthCreatedBy(change.Span) > 1 << 29)] : []);
+                ? [parts.Changes.Count(change => parts.IsHeavy(change.Span))] : []);
             return request is ComputeRequest ? RegisterFailure.TooLarge : null;
         };
         var answer = Execute(client, [.. ForKeys("light", 20, "SADD # x"), .. ForKeys("heavy", 3, SlowScan)]);
