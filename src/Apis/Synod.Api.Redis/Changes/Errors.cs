@@ -8,8 +8,6 @@ internal static class Errors
     public const string NoFloat = "ERR value is not a valid float";
     public const string Overflow = "ERR increment or decrement would overflow";
     public const string NotFinite = "ERR increment would produce NaN or Infinity";
-    public const string TooLong = "ERR string exceeds maximum allowed size (1 MiB)";
-    public const string AnswerTooLong = "ERR the answer would be too long; nothing was changed";
     public const string OffsetOutOfRange = "ERR offset is out of range";
     public const string NotPositive = "ERR value is out of range, must be positive";
     public const string OutOfRange =

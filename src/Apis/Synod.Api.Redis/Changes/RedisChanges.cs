@@ -18,7 +18,7 @@ public sealed class RedisChanges : IChangeFunction, IRegisterClasses
     private static readonly byte[] Malformed = "-ERR the change is malformed\r\n"u8.ToArray();
 
     /// <summary>The outcome of a change whose answer exceeds the limit. The change did nothing.</summary>
-    internal static readonly byte[] AnswerTooLong = Encoding.ASCII.GetBytes($"-{Errors.AnswerTooLong}\r\n");
+    internal static readonly byte[] AnswerTooLong = Encoding.ASCII.GetBytes($"-{KnownErrors.LongAnswer}\r\n");
 
     [ThreadStatic]
     private static AnswerBuffer? s_outcome;

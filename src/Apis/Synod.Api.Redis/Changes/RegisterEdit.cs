@@ -28,8 +28,9 @@ internal enum ValueKind : byte
 /// </summary>
 internal sealed class RegisterEdit(in RegisterView view, long now)
 {
+    public const int PublicationsMax = 1024;
+
     private const ulong SeedStep = 0x9E3779B97F4A7C15;
-    private const int PublicationsMax = 1024;
     private const int CopySteps = 16;
 
     /// <summary>A shorter value costs no work, so a plain SET needs no <see cref="WorkBudget"/>.</summary>
@@ -150,7 +151,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         _publishedBytes += message.Channel.Length + message.Payload.Length;
         if (message.IsTooLong || Publications.Count == PublicationsMax || _publishedBytes > Publication.PayloadBytesMax)
         {
-            Refuse($"ERR a transaction or script can publish {PublicationsMax} messages with 1 MiB together", reply);
+            Refuse(KnownErrors.ManyPublications, reply);
             return;
         }
         Publications = Publications.Add(message);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Changes;
 
@@ -42,14 +43,12 @@ internal sealed class WorkBudget(long granted = WorkBudget.StepsMax)
     /// <summary>A step hashes or converts this many bytes.</summary>
     public const int HashedBytesPerStep = 8;
 
-    private const string Stopped = "ERR the command, script or transaction was stopped at ";
-
     public static readonly string Exceeded = ErrorAt(StepsMax);
 
-    private static readonly byte[] StoppedCommand = Encoding.ASCII.GetBytes($"-{Stopped}");
+    private static readonly byte[] StoppedCommand = Encoding.ASCII.GetBytes($"-{KnownErrors.StoppedAt}");
 
     private static readonly byte[] StoppedTransaction =
-        Encoding.ASCII.GetBytes($"-{Transactions.TransactionChange.Aborted}{Stopped}");
+        Encoding.ASCII.GetBytes($"-{Transactions.TransactionChange.Aborted}{KnownErrors.StoppedAt}");
 
     private readonly bool _isShare = granted < StepsMax;
     private long _granted = granted;
@@ -97,7 +96,7 @@ internal sealed class WorkBudget(long granted = WorkBudget.StepsMax)
 
     public void SpendLookup(int keyBytes) => Spend(LookupSteps + (keyBytes / HashedBytesPerStep));
 
-    private static string ErrorAt(long steps) => $"{Stopped}{steps} steps of work; nothing was changed";
+    private static string ErrorAt(long steps) => $"{KnownErrors.StoppedAt}{steps} steps of work; nothing was changed";
 
     [DoesNotReturn]
     private void Stop() => throw new LimitException(ErrorAt(_command.End - _command.Start));

@@ -117,7 +117,7 @@ internal sealed class ChannelCommands(
         var bytesMax = kind == ChannelKind.Pattern ? Subscriptions.PatternBytesMax : Publication.ChannelBytesMax;
         if (topics.Exists(topic => topic.Name.Length > bytesMax))
         {
-            reply.Error("ERR a channel can have 16 KiB, and a pattern 1 KiB; the command was not executed");
+            reply.Error(KnownErrors.LongChannel);
             return;
         }
         if (topics.Exists(static topic => topic.Name.StartsWith("__key", StringComparison.Ordinal)))
@@ -171,7 +171,7 @@ internal sealed class ChannelCommands(
         var message = new Publication(kind, command.Memory(1), command.Memory(2));
         if (message.IsTooLong || !await publisher.WaitForMajorityAsync(isTimeShared: true).ConfigureAwait(false))
         {
-            reply.Error(message.IsTooLong ? Publication.TooLong : Publisher.NoMajority);
+            reply.Error(message.IsTooLong ? KnownErrors.LongMessage : KnownErrors.NoMajorityForMessages);
             return;
         }
         if (!await publisher.CanCompareAsync(message).ConfigureAwait(false))
@@ -209,14 +209,16 @@ internal sealed class ChannelCommands(
     {
         if (channels.Sum(static channel => sizeof(uint) + channel.Length) > Publication.PayloadBytesMax)
         {
-            reply.Error("ERR the names have more than 1 MiB; ask for fewer channels");
+            reply.Error(KnownErrors.ManyAskedChannels);
             return;
         }
         var result = await members.SendAsync(MemberMessage.CountSubscribers, [(byte[])[(byte)kind], .. channels])
             .ConfigureAwait(false);
         if (!result.HasMajority)
         {
-            reply.Error(result.WasSent ? Publisher.NoMajority : FailureText.OfChange(RegisterFailure.TooManyRequests));
+            reply.Error(result.WasSent
+                ? KnownErrors.NoMajorityForMessages
+                : FailureText.OfChange(RegisterFailure.TooManyRequests));
             return;
         }
         reply.Array(2 * channels.Count);
@@ -235,9 +237,7 @@ internal sealed class ChannelCommands(
         if (!result.HasMajority
             || result.Answers.Any(static answer => answer.Span.SequenceEqual(Subscriptions.TooManyNames)))
         {
-            reply.Error(result.HasMajority
-                ? "ERR the names have more than 1 MiB, or take too long to compare; use a narrower pattern"
-                : Publisher.NoMajority);
+            reply.Error(result.HasMajority ? KnownErrors.ManyMatchingChannels : KnownErrors.NoMajorityForMessages);
             return;
         }
         var names = result.Answers.SelectMany(MemberMessages.Split).Distinct(KeyComparer.Instance).ToList();

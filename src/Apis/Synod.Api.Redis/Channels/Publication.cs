@@ -23,7 +23,6 @@ internal sealed record Publication(
 {
     public const int ChannelBytesMax = 16 << 10;
     public const int PayloadBytesMax = 1 << 20;
-    public const string TooLong = "ERR a channel can have 16 KiB, and a message 1 MiB; the command was not executed";
 
     /// <summary>Even the smallest share of work compares an ordinary pattern with a channel of this length.</summary>
     private const int ShortChannelBytesMax = 256;

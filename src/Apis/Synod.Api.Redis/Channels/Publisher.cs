@@ -12,9 +12,6 @@ namespace Synod.Api.Redis.Channels;
 /// <summary>Sends the messages of this node's clients to all members.</summary>
 internal sealed class Publisher
 {
-    public const string NoMajority =
-        "CLUSTERDOWN messages need a majority of nodes that answer; the command was not executed";
-
     public const string SlowChannel =
         "a channel takes too long to compare with the patterns of subscribers; use a shorter name";
 

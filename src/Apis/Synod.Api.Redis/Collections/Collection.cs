@@ -145,7 +145,7 @@ internal abstract class Collection
     {
         if (Bytes > BytesMax)
         {
-            throw new LimitException($"ERR a hash, set, sorted set or list of Synod can have {BytesMax} bytes");
+            throw new LimitException(KnownErrors.LargeCollection);
         }
     }
 

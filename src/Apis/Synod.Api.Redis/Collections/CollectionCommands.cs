@@ -10,7 +10,7 @@ namespace Synod.Api.Redis.Collections;
 internal static class CollectionCommands
 {
     /// <summary>The most elements that a negative count of SRANDMEMBER and similar commands can ask for.</summary>
-    private const int RepeatedMax = 256 * 1024;
+    public const int RepeatedMax = 256 * 1024;
 
     public static CommandSpec[] All =>
     [
@@ -165,7 +165,7 @@ internal static class CollectionCommands
         }
         else if (count < -RepeatedMax && register.Exists)
         {
-            register.Refuse($"ERR value is out of range: a negative count can ask for {RepeatedMax} elements", reply);
+            register.Refuse(KnownErrors.ManyRepeated, reply);
         }
         else if (arguments.Count > 2)
         {

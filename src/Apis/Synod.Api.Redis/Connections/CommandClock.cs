@@ -9,9 +9,6 @@ namespace Synod.Api.Redis.Connections;
 /// </summary>
 internal sealed class CommandClock(TimeProvider time, Func<long?>? agreed)
 {
-    public const string Refusal =
-        "CLUSTERDOWN this node has not compared its clock with a majority yet; the command was not executed";
-
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Whether the last reading came from the own clock, for lack of a majority.</summary>

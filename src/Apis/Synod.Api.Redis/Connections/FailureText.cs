@@ -1,4 +1,5 @@
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Connections;
@@ -17,11 +18,8 @@ internal static class FailureText
     {
         RegisterFailure.TooManyRequests =>
             "TRYAGAIN too many requests wait on this node or for these keys; the command was not executed",
-        RegisterFailure.TooLarge =>
-            "ERR the key, the value or the answer exceeds the maximum allowed size (keys 16 KiB, values 1 MiB, "
-                + "an answer 32 MiB, all values of a transaction 33 MiB); the command was not executed",
-        RegisterFailure.NoQuorum =>
-            "CLUSTERDOWN no quorum of nodes answered in time; the command was not executed",
+        RegisterFailure.TooLarge => KnownErrors.LargeRegister,
+        RegisterFailure.NoQuorum => KnownErrors.NoQuorumInTime,
         RegisterFailure.NotServing =>
             "LOADING this node starts, stops or has no vote, so use another one; the command was not executed",
         RegisterFailure.NoSpace =>
@@ -29,7 +27,7 @@ internal static class FailureText
         RegisterFailure.NoMemory =>
             "OOM command not allowed when used memory > 'maxmemory'. Delete keys, or give all members more memory; "
                 + "the command was not executed",
-        _ => "UNKNOWN no answer came in time; the command may or may not have been executed",
+        _ => KnownErrors.UnknownOutcome,
     };
 
     /// <summary>Returns the error for a deletion of several keys. A full store can still delete fewer.</summary>

@@ -279,7 +279,7 @@ internal sealed class KeyRead(
         }
         catch (AnswerTooLongException)
         {
-            reply.Error(Errors.AnswerTooLong);
+            reply.Error(KnownErrors.LongAnswer);
         }
         catch (LimitException limit)
         {

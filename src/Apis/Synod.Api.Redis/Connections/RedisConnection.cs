@@ -257,7 +257,7 @@ internal sealed class RedisConnection(
     private Command ParsedCommand() => Command.From(_parser, Received, session.Protocol, clock.Read());
 
     private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
-        ?? (clock.IsUnfitFor(command) ? CommandClock.Refusal : null)
+        ?? (clock.IsUnfitFor(command) ? KnownErrors.UncomparedClock : null)
         ?? (_reply.HasLackedQuorum && NeedsQuorum(command) ? FailureText.OfChange(RegisterFailure.NoQuorum) : null)
         ?? (session is { Protocol: 2, Subscriber.Listening: > 0 }
             ? ChannelCommands.RefusalWhileSubscribed(command.Arguments) : null)

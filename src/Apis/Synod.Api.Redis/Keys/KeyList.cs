@@ -10,8 +10,6 @@ namespace Synod.Api.Redis.Keys;
 /// </summary>
 internal sealed class KeyList(ByteBudget answers) : IDisposable
 {
-    public const string TooLong = "ERR too many keys match; use SCAN";
-
     public const string NoMemory =
         "TRYAGAIN other answers take the memory for this list of keys; use SCAN; the command was not executed";
 
@@ -41,7 +39,7 @@ internal sealed class KeyList(ByteBudget answers) : IDisposable
         _bytes += page.WrittenCount;
         if (_count > KeysMax || _bytes > Math.Max(AloneBytesMax, answers.BytesMax))
         {
-            return TooLong;
+            return KnownErrors.ManyKeys;
         }
         if (_bytes > SmallBytes)
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Lua;
 
@@ -60,7 +61,7 @@ internal sealed class LuaMemory(LuaState lua, long argumentBytes)
     {
         if (bytes > BytesMax + argumentBytes)
         {
-            throw new LimitException($"ERR the script was stopped at {BytesMax} bytes of memory; nothing was changed");
+            throw new LimitException(KnownErrors.ScriptMemory);
         }
     }
 

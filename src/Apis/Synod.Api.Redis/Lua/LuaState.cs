@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Lua;
 
@@ -86,8 +87,7 @@ internal sealed class LuaState
     {
         if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
-            throw new LimitException(
-                "ERR the script was stopped, because it is nested too deeply; nothing was changed");
+            throw new LimitException(KnownErrors.DeepScript);
         }
     }
 

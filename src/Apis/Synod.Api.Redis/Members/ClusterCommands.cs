@@ -126,7 +126,7 @@ internal sealed class ClusterCommands(NodeAddresses addresses)
                 reply.Bulk(self.Id);
                 break;
             case ("SLOTS" or "SHARDS" or "NODES" or "MYID", 2) when nodes.Count == 0:
-                reply.Error("CLUSTERDOWN this node knows no member that serves and has a TCP address");
+                reply.Error(KnownErrors.NoServingMember);
                 break;
             case ("SLOTS", 2):
                 WriteSlots(nodes, reply);

@@ -1,43 +1,46 @@
-using System.Buffers;
 using System.Text;
+using Synod.Api.Redis.Transactions;
 
 namespace Synod.Api.Redis.Protocol;
 
-/// <summary>Sorts errors by their cause. Only their text is known, because a peer can have made them.</summary>
+/// <summary>The cause of an error.</summary>
+internal enum ErrorKind
+{
+    /// <summary>The command is wrong for its key, or a script has returned the error.</summary>
+    Command,
+
+    /// <summary>The command exceeds a fixed limit.</summary>
+    Limit,
+
+    /// <summary>The node lacks memory, disk space or room in a queue.</summary>
+    Full,
+
+    /// <summary>The node starts, stops or has no vote.</summary>
+    NotServing,
+
+    /// <summary>No quorum has answered.</summary>
+    NoQuorum,
+}
+
+/// <summary>Finds the cause of an error. An outcome has only its bytes, because a peer can have computed it.</summary>
 internal static class ErrorKinds
 {
-    /// <summary>Longer errors come from scripts.</summary>
-    private const int LimitErrorBytesMax = 512;
+    private static readonly byte[] s_aborted = Encoding.ASCII.GetBytes(TransactionChange.Aborted);
+    private static readonly byte[] s_watchFailed = Encoding.ASCII.GetBytes(Transaction.WatchFailed);
 
-    /// <summary>The error of each limit has one of these phrases.</summary>
-    private static readonly SearchValues<string> LimitPhrases = SearchValues.Create(
-        [
-            " can have ", " can publish ", " can ask for ", "maximum allowed size", " was stopped", "would be too long",
-            "is too large", "more than 1 MiB", "too many keys", "too big ", "bulk length",
-        ],
-        StringComparison.Ordinal);
-
-    /// <summary>Whether the state of the cluster has caused an error, and not the command.</summary>
-    public static bool IsOfServer(ReadOnlySpan<byte> error) =>
-        IsOfFullServer(error) || IsOfQuorum(error) || error.StartsWith("LOADING "u8);
-
-    /// <summary>Whether an error says that no quorum has answered. A script can use the code UNKNOWN too.</summary>
-    public static bool IsOfQuorum(ReadOnlySpan<byte> error) =>
-        error.StartsWith("CLUSTERDOWN "u8) || error.StartsWith("UNKNOWN no answer came in time;"u8);
-
-    /// <summary>The text of an error that a limit has caused; otherwise null.</summary>
-    public static string? LimitIn(ReadOnlySpan<byte> error)
+    /// <param name="error">The error without its minus sign.</param>
+    public static ErrorKind Of(ReadOnlySpan<byte> error)
     {
-        if (error.Length > LimitErrorBytesMax)
+        if (error.StartsWith(s_aborted))
         {
-            return null;
+            // The cause can be that of an earlier command, so it says nothing about the present state of the node.
+            var cause = error[(error.StartsWith(s_watchFailed) ? s_watchFailed : s_aborted).Length..];
+            return KnownErrors.KindOf(cause) == ErrorKind.Limit ? ErrorKind.Limit : ErrorKind.Command;
         }
-        var text = Encoding.UTF8.GetString(error).TrimEnd();
-        // An error without a code comes from a script, and can have the application's values.
-        var hasCode = error.StartsWith("ERR "u8) || error.StartsWith("EXECABORT "u8);
-        return IsOfFullServer(error) || (hasCode && text.AsSpan().ContainsAny(LimitPhrases)) ? text : null;
+        if (error.StartsWith("TRYAGAIN "u8) || error.StartsWith("MISCONF "u8) || error.StartsWith("OOM "u8))
+        {
+            return ErrorKind.Full;
+        }
+        return error.StartsWith("LOADING "u8) ? ErrorKind.NotServing : KnownErrors.KindOf(error) ?? ErrorKind.Command;
     }
-
-    private static bool IsOfFullServer(ReadOnlySpan<byte> error) =>
-        error.StartsWith("TRYAGAIN "u8) || error.StartsWith("MISCONF "u8) || error.StartsWith("OOM "u8);
 }

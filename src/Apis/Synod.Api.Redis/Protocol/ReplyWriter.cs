@@ -11,6 +11,9 @@ internal sealed class ReplyWriter(IBufferWriter<byte> output)
     /// <summary>The longest line with a number.</summary>
     private const int NumberBytesMax = 32;
 
+    /// <summary>Longer errors come from scripts.</summary>
+    private const int LimitErrorBytesMax = 512;
+
     private (int OfClient, int OfServer) _errors;
 
     /// <summary>The version of the protocol: 2 or 3.</summary>
@@ -125,11 +128,19 @@ internal sealed class ReplyWriter(IBufferWriter<byte> output)
 
     private void CountError(ReadOnlySpan<byte> error)
     {
-        (ErrorKinds.IsOfServer(error) ? ref _errors.OfServer : ref _errors.OfClient)++;
-        HasLackedQuorum |= ErrorKinds.IsOfQuorum(error);
-        if (Refusals is not null && ErrorKinds.LimitIn(error) is { } limit)
+        var kind = ErrorKinds.Of(error);
+        if (kind is ErrorKind.Command or ErrorKind.Limit)
         {
-            Refusals.Add(limit);
+            _errors.OfClient++;
+        }
+        else
+        {
+            _errors.OfServer++;
+        }
+        HasLackedQuorum |= kind == ErrorKind.NoQuorum;
+        if (kind is ErrorKind.Limit or ErrorKind.Full && error.Length <= LimitErrorBytesMax)
+        {
+            Refusals?.Add(Encoding.UTF8.GetString(error).TrimEnd());
         }
     }
 

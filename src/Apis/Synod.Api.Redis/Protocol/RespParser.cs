@@ -21,6 +21,8 @@ internal enum ParseStatus
 /// </summary>
 internal sealed class RespParser
 {
+    public const string ErrorStart = "Protocol error: ";
+
     private const int NoCommand = -1;
 
     /// <summary>Room for more arguments is freed after their command, or idle connections would keep it.</summary>
@@ -63,7 +65,7 @@ internal sealed class RespParser
             {
                 return ReadInline(input);
             }
-            var header = ReadLength(input, "multibulk", RespLimits.ArgumentsMax, out var count);
+            var header = ReadLength(input, isBulk: false, RespLimits.ArgumentsMax, out var count);
             if (header != ParseStatus.Complete)
             {
                 _position = 0;
@@ -101,14 +103,14 @@ internal sealed class RespParser
             {
                 return Fault($"expected '$', got '{(char)input[_position]}'");
             }
-            var header = ReadLength(input, "bulk", RespLimits.ArgumentBytesMax, out var length);
+            var header = ReadLength(input, isBulk: true, RespLimits.ArgumentBytesMax, out var length);
             if (header != ParseStatus.Complete)
             {
                 return header;
             }
             if (length < 0 || _position + length > RespLimits.CommandBytesMax)
             {
-                return Fault("invalid bulk length");
+                return Fault(KnownErrors.InvalidBulkLength);
             }
             _bulkLength = length;
         }
@@ -127,7 +129,7 @@ internal sealed class RespParser
     }
 
     /// <summary>Reads a line like <c>*3</c> or <c>$12</c> and moves the position to the next line.</summary>
-    private ParseStatus ReadLength(ReadOnlySpan<byte> input, string kind, int max, out int length)
+    private ParseStatus ReadLength(ReadOnlySpan<byte> input, bool isBulk, int max, out int length)
     {
         length = 0;
         var line = input[(_position + 1)..];
@@ -136,11 +138,11 @@ internal sealed class RespParser
         {
             return line.Length <= RespLimits.LineBytesMax
                 ? ParseStatus.Incomplete
-                : Fault($"too big {(kind == "bulk" ? "bulk" : "mbulk")} count string");
+                : Fault(isBulk ? KnownErrors.LongBulkCount : KnownErrors.LongMultibulkCount);
         }
         if (!Utf8Parser.TryParse(line[..end], out length, out var used) || used != end || length > max)
         {
-            return Fault($"invalid {kind} length");
+            return Fault(isBulk ? KnownErrors.InvalidBulkLength : KnownErrors.InvalidMultibulkLength);
         }
         _position += 1 + end + 2;
         return ParseStatus.Complete;
@@ -153,7 +155,7 @@ internal sealed class RespParser
         {
             return input.Length <= RespLimits.LineBytesMax
                 ? ParseStatus.Incomplete
-                : Fault("too big inline request");
+                : Fault(KnownErrors.LongInlineRequest);
         }
         var line = input[..end];
         _inline = new InlineCommand();
@@ -168,7 +170,7 @@ internal sealed class RespParser
 
     private ParseStatus Fault(string error)
     {
-        Error = "Protocol error: " + error;
+        Error = ErrorStart + error;
         return ParseStatus.Faulty;
     }
 }

@@ -20,8 +20,6 @@ internal sealed class ScriptAnswer(LuaState lua, bool hasBooleans, ReplyWriter r
 
     private const int DoubleSteps = 64;
 
-    private const string TooLarge = "ERR the result of the script is too large or too deep; nothing was changed";
-
     private long _textBytes;
 
     /// <exception cref="LimitException">The value is too large.</exception>
@@ -46,7 +44,9 @@ internal sealed class ScriptAnswer(LuaState lua, bool hasBooleans, ReplyWriter r
     private string Count(string text)
     {
         lua.Work.Spend(text.Length / WorkBudget.HashedBytesPerStep);
-        return (_textBytes += text.Length) <= TextBytesMax ? text : throw new LimitException(TooLarge);
+        return (_textBytes += text.Length) <= TextBytesMax
+            ? text
+            : throw new LimitException(KnownErrors.LargeScriptResult);
     }
 
     private void Write(LuaValue value, int depth)
@@ -67,7 +67,11 @@ internal sealed class ScriptAnswer(LuaState lua, bool hasBooleans, ReplyWriter r
                 reply.Integer(1);
                 break;
             case LuaKind.Table:
-                WriteTable(value.Table!, depth < DepthMax ? depth + 1 : throw new LimitException(TooLarge));
+                if (depth >= DepthMax)
+                {
+                    throw new LimitException(KnownErrors.LargeScriptResult);
+                }
+                WriteTable(value.Table!, depth + 1);
                 break;
             default:
                 reply.Null();

@@ -71,7 +71,7 @@ internal sealed class ScriptPermissions
 
     /// <summary>Returns null, or why the script may not publish on a channel.</summary>
     public string? RefusalOf(ReadOnlyMemory<byte> channel) =>
-        (_flags & MajorityFlag) == 0 ? Publisher.NoMajority
+        (_flags & MajorityFlag) == 0 ? KnownErrors.NoMajorityForMessages
         : (_flags & AnyChannelFlag) != 0 || _channels?.Contains(channel) == true ? null
         : $"{Denial}{CommandDispatch.Shorten(Encoding.UTF8.GetString(channel.Span))}'";
 

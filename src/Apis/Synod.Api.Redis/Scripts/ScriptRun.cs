@@ -175,7 +175,7 @@ internal sealed class ScriptRun : LibraryState
         }
         if (bytes > RespLimits.CommandBytesMax)
         {
-            throw new LimitException($"ERR the arguments of a command can have {RespLimits.CommandBytesMax} bytes");
+            throw new LimitException(KnownErrors.LongScriptArguments);
         }
         call.Lua.Work.Spend(bytes / WorkBudget.HashedBytesPerStep);
         var builder = new CommandBuilder(texts.Length, (int)bytes, Protocol, _now);

@@ -84,7 +84,7 @@ internal static class RangeCommands
     {
         if (offset > RespLimits.ArgumentBytesMax - part.Length)
         {
-            register.Refuse(Errors.TooLong, reply);
+            register.Refuse(KnownErrors.LongString, reply);
             return false;
         }
         part.CopyTo(register.EditString((int)offset + part.Length)[(int)offset..]);

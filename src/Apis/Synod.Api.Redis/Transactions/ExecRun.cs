@@ -58,8 +58,7 @@ internal sealed class ExecRun(RegisterCalls registers, ScriptCommands scripts, C
     {
         if (!await TryEncodeAsync().ConfigureAwait(false))
         {
-            return ComputeCall.ErrorOf(TransactionChange.Aborted
-                + $"ERR a transaction with the texts of its scripts can have {RespLimits.CommandBytesMax} bytes");
+            return ComputeCall.ErrorOf(TransactionChange.Aborted + KnownErrors.LongScriptTexts);
         }
         if (_plan.NeedsTransaction)
         {

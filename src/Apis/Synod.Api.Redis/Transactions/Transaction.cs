@@ -14,6 +14,9 @@ internal sealed class Transaction
     /// <summary>The maximum size of all commands in a transaction. They can form one change of a register.</summary>
     public const int BytesMax = 1024 * 1024;
 
+    /// <summary>The start of the error of EXEC after a failed WATCH. The error of WATCH follows.</summary>
+    public const string WatchFailed = TransactionChange.Aborted + "WATCH has failed with ";
+
     /// <summary>The maximum number of watched keys.</summary>
     public const int WatchedMax = 1024;
 
@@ -85,7 +88,7 @@ internal sealed class Transaction
     /// <param name="error">Its error.</param>
     public void Refused(string name, string error) => Fault ??=
         IsOpen ? "EXECABORT Transaction discarded because of previous errors."
-        : name == "watch" ? $"{TransactionChange.Aborted}WATCH has failed with {error}"
+        : name == "watch" ? WatchFailed + error
         : null;
 
     /// <summary>Ends the transaction and forgets the watched keys.</summary>

@@ -51,9 +51,9 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
 
     private static string? Refuse(Transaction transaction, Command command) =>
         transaction.QueuedCount >= Transaction.CommandsMax
-            ? $"ERR a transaction can have {Transaction.CommandsMax} commands"
+            ? KnownErrors.ManyCommands
         : transaction.QueuedBytes + command.Bytes.Length > Transaction.BytesMax
-            ? $"ERR the commands of a transaction can have {Transaction.BytesMax} bytes together"
+            ? KnownErrors.LongCommands
         : null;
 
     private static void Begin(ClientSession session, Command command, ReplyWriter reply)
@@ -153,7 +153,7 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
             && !await publisher.WaitForMajorityAsync(isTimeShared: true).ConfigureAwait(false))
         {
             transaction.Discard();
-            reply.Error(TransactionChange.Aborted + Publisher.NoMajority);
+            reply.Error(TransactionChange.Aborted + KnownErrors.NoMajorityForMessages);
             return;
         }
         var outcome = await new ExecRun(registers, scripts, session, command).RunAsync().ConfigureAwait(false);

@@ -32,17 +32,19 @@ public sealed class PromptAnswerTests(RedisUnderTest server) : IClassFixture<Red
         Assert.Equal("+OK", client.Ask("SET a 1"));
     }
 
-    [Fact]
-    public void The_error_of_a_script_does_not_fail_the_rest_of_its_input()
+    [Theory]
+    [InlineData("UNKNOWN job")]
+    [InlineData("CLUSTERDOWN job")]
+    public void The_error_of_a_script_does_not_fail_the_rest_of_its_input(string error)
     {
         using var client = new RespClient(server.Port);
 
         client.Send([
-            .. RespClient.Encode(["EVAL", "return redis.error_reply('UNKNOWN job')", "1", "job"]),
+            .. RespClient.Encode(["EVAL", $"return redis.error_reply('{error}')", "1", "job"]),
             .. RespClient.Encode(["SET", "job", "1"]),
         ]);
 
-        Assert.StartsWith("-UNKNOWN job", client.Read(), StringComparison.Ordinal);
+        Assert.StartsWith($"-{error}", client.Read(), StringComparison.Ordinal);
         Assert.Equal("+OK", client.Read());
     }
 }

@@ -145,6 +145,7 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
             ["MGET", .. Enumerable.Repeat("k", 40)], ["SRANDMEMBER", "set", "-1000000"], ["SUBSCRIBE", Value],
         ];
         Assert.All(["INCR k", "SET k", "NOTHING"], (string line) => Assert.Matches("^-ERR", _client.Ask(line)));
+        Assert.Matches("^-ERR", _client.Ask("EVAL", "return redis.error_reply('ERR the order is too large')", "0"));
 
         Assert.All(refused, command => Assert.Matches("^-ERR", _client.Ask(command)));
 

@@ -1,4 +1,5 @@
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Protocol;
 
 namespace Synod.Api.Redis.Lua.Compiler;
 
@@ -52,7 +53,7 @@ internal sealed class TokenReader
     {
         if ((Size += tokens) > Chunk.TokensMax)
         {
-            throw new LimitException($"ERR a script can have {Chunk.TokensMax} tokens; pass its data as arguments");
+            throw new LimitException(KnownErrors.ManyTokens);
         }
     }
 
