@@ -52,6 +52,20 @@ public sealed class LongTransactionTests
         Assert.InRange(_sent.Values.Max(), WindowBytes / 2, 3 * WindowBytes);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_heavy_changes_run_one_at_a_time(bool areHeavy)
+    {
+        Prepare(exist: false);
+        var request = new Changes("set x") { AreHeavy = areHeavy };
+        _cluster[1].Submit(request);
+        _cluster.Run(() => request.Result is not null);
+        Assert.Equal("Done", request.Result);
+        var turns = _sent.Count(static each => each.Key.Item1.Number == 1);
+        Assert.Equal(areHeavy, turns >= Keys.Length);
+    }
+
     [Fact]
     public void Changes_that_wait_for_a_quorum_do_not_copy_their_long_values_again_and_again()
     {
@@ -167,6 +181,8 @@ public sealed class LongTransactionTests
         BytesOf(LongTransactionTests.Keys),
         BytesOf(LongTransactionTests.Keys.Select((_, i) => i == 0 ? first ?? change : change)))
     {
+        public bool AreHeavy { get; init; }
+
         public string? Result { get; private set; }
 
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> outcomes, bool hasCommitted) => Result = "Done";
@@ -175,5 +191,7 @@ public sealed class LongTransactionTests
 
         internal override int LengthCreatedBy(ReadOnlySpan<byte> change) =>
             first is not null && change.StartsWith("big"u8) ? ValueBytes : 0;
+
+        internal override bool IsHeavy(ReadOnlySpan<byte> change) => AreHeavy;
     }
 }
