@@ -63,7 +63,7 @@ public class AlternatingStoreTests
             {
                 foreach (var power in new[] { true, false })
                 {
-                    var medium = World.NewMedium();
+                    var medium = NewMedium();
                     var run = RunUntil(medium, requests, heard);
                     ended = run.Ended;
                     if (power)
@@ -123,7 +123,7 @@ public class AlternatingStoreTests
     [Fact]
     public void A_store_that_toggles_too_early_loses_its_only_good_copy()
     {
-        var medium = World.NewMedium();
+        var medium = NewMedium();
         var disk = medium.Open();
         var store = new EagerToggleStore(disk);
         Assert.True(store.Save(Bytes("initial")));

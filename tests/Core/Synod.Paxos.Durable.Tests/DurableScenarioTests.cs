@@ -21,11 +21,13 @@ public class DurableScenarioTests
     internal static string? TextOf(AlternatingStore store) =>
         store.State is { } state ? Encoding.UTF8.GetString(state.Span) : null;
 
+    internal static SimulatedMedium NewMedium() => new(new SplitMix64(1).Next);
+
     internal static AlternatingStore Open(SimulatedMedium medium) => new(medium.Open(), "paxos");
 
     internal static SimulatedMedium Saved(params string[] states)
     {
-        var medium = World.NewMedium();
+        var medium = NewMedium();
         var store = Open(medium);
         foreach (var state in states)
         {
@@ -90,7 +92,7 @@ public class DurableScenarioTests
     [Fact]
     public void Scenario_71_a_store_that_never_saved_has_nothing_and_begins_with_serial_one()
     {
-        var medium = World.NewMedium();
+        var medium = NewMedium();
         var store = Open(medium);
         Assert.Null(store.State);
         Assert.Equal(0UL, store.Serial);
