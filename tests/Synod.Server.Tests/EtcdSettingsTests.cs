@@ -127,7 +127,11 @@ public sealed class EtcdSettingsTests
         "x: client-transport-security is not a setting")]
     [InlineData("name: \"a\\0b\"", "x: name has a null character")]
     [InlineData("{\"name\": \"\\ud800\"}", "--config-file: x is neither JSON nor YAML (line 1)")]
-    [InlineData("{\n\"name\" n1}", "--config-file: x is neither JSON nor YAML (line 2)")]
+    [InlineData("{\n\"name\" n1}", "--config-file: x is neither JSON nor YAML (line 2): write a colon")]
+    [InlineData("{\"data-dir\" = \"d\"}", "--config-file: x is neither JSON nor YAML (line 1): write a colon")]
+    [InlineData("{\"name\", \"n1\"}", "--config-file: x is neither JSON nor YAML (line 1): write a colon")]
+    [InlineData("{\"name\": \"n1\" \"data-dir\": \"d\"}", "--config-file: x is neither JSON nor YAML (line 1)")]
+    [InlineData("""{"data-dir": "C:\ProgramData"}""", "x: data-dir has a control character")]
     public void A_mistake_in_a_yaml_file_is_one_line(string file, string line)
     {
         var sources = SettingSources.Gather(

@@ -180,6 +180,11 @@ internal sealed class SettingSources
         {
             _errors.Add($"{origin} has a null character{line}");
         }
+        else if (text.AsSpan().ContainsAny("\a\b\e\f\v\u0085\u2028\u2029"))
+        {
+            // Between double quotes, YAML reads C:\app and C:\ProgramData as such characters.
+            _errors.Add($"{origin} has a control character{line}; between double quotes, write each backslash twice");
+        }
         else
         {
             if (Find(known) is { } before && before.Text != text)

@@ -1,4 +1,5 @@
 using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 using YamlDotNet.RepresentationModel;
 
 namespace Synod.Server.Serving;
@@ -12,6 +13,8 @@ internal sealed record FileSetting(string Name, string? Text, long Line);
 /// <summary>Reads the settings in a file: YAML as for etcd. A JSON object is YAML too.</summary>
 internal static class SettingsFile
 {
+    private const string OtherComment = "begin a comment with #";
+
     /// <summary>etcd's sections, and the prefix of the flags for the settings in them.</summary>
     private static readonly Dictionary<string, string> s_sections = new(StringComparer.Ordinal)
     {
@@ -55,10 +58,42 @@ internal static class SettingsFile
         warning = yaml.Documents.Skip(1).Select(static document => document.RootNode).OfType<YamlMappingNode>()
             .Select(static ignored => $"has settings after a second ---, which are ignored (line {ignored.Start.Line})")
             .FirstOrDefault();
-        return yaml.Documents.Count == 0 ? []
-            : yaml.Documents[0].RootNode is YamlMappingNode root ? [.. SettingsIn(root, "")]
-            : throw new FormatException("has no settings: write name: n1");
+        if (yaml.Documents.Count == 0)
+        {
+            return [];
+        }
+        if (yaml.Documents[0].RootNode is not YamlMappingNode root)
+        {
+            throw new FormatException("has no settings: write name: n1");
+        }
+        foreach (var mapping in root.Children.Values.OfType<YamlMappingNode>().Prepend(root))
+        {
+            CheckBraces(mapping, text);
+        }
+        return [.. SettingsIn(root, "")];
     }
+
+    /// <summary>Between braces the parser needs no colon. It would read <c>{"a" = 1}</c> as the text "= 1".</summary>
+    private static void CheckBraces(YamlMappingNode mapping, string text)
+    {
+        if (mapping.Style != MappingStyle.Flow)
+        {
+            return;
+        }
+        foreach (var key in mapping.Children.Keys)
+        {
+            if (key is YamlScalarNode { Value: ['/', ..] })
+            {
+                throw new FormatException(Malformed(key.Start.Line, OtherComment));
+            }
+            if (!text.AsSpan((int)key.End.Index).TrimStart().StartsWith(':'))
+            {
+                throw new FormatException(Malformed(key.Start.Line, "write a colon between a name and its value"));
+            }
+        }
+    }
+
+    private static string Malformed(long line, string cause) => $"is neither JSON nor YAML (line {line}): {cause}";
 
     private static string ProblemOf(YamlException error, string text)
     {
@@ -72,16 +107,16 @@ internal static class SettingsFile
         {
             if (CauseIn(line) is { } cause)
             {
-                return $"is neither JSON nor YAML (line {index + 1}): {cause}";
+                return Malformed(index + 1, cause);
             }
         }
-        return $"is neither JSON nor YAML (line {error.Start.Line}): {error.Message.TrimEnd('.')}; write name: n1";
+        return Malformed(error.Start.Line, $"{error.Message.TrimEnd('.')}; write name: n1");
     }
 
     private static string? CauseIn(string line) =>
         line.TrimStart(' ').StartsWith('\t') ? "indent with spaces, not with tabs"
         : line.StartsWith("```", StringComparison.Ordinal) ? "remove the lines with ```"
-        : line.TrimStart().StartsWith("//", StringComparison.Ordinal) ? "begin a comment with #"
+        : line.TrimStart().StartsWith("//", StringComparison.Ordinal) ? OtherComment
         : line.Contains(":\u00A0", StringComparison.Ordinal) ? "replace the no-break space after the colon by a space"
         : null;
 
