@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Console.Data;
 using Synod.Api.Console.Status;
+using Synod.Hosting;
 using Synod.Hosting.Http;
-using Synod.Hosting.Serving;
 
 namespace Synod.Api.Console;
 

@@ -5,7 +5,6 @@ using Synod.Api.Console.Files;
 using Synod.Api.Console.Status;
 using Synod.Hosting;
 using Synod.Hosting.Http;
-using Synod.Hosting.Serving;
 
 namespace Synod.Api.Console;
 

@@ -3,7 +3,6 @@ using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Serving;
 using Synod.Leaderless;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;

@@ -5,7 +5,6 @@ using Synod.Api.Etcd.Hosting;
 using Synod.Contracts;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Serving;
 using Synod.Node.Settings;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;

@@ -154,6 +154,16 @@ public sealed class NodeHostTests : IDisposable
         Assert.DoesNotContain('\n', error.Message);
     }
 
+    [Fact]
+    public async Task A_program_without_the_transport_refuses_a_peer_URL_of_ZeroMQ()
+    {
+        Assert.True(NodeUrl.TryParsePeer($"zmq+tcp://127.0.0.1:{TestPorts.Take()}", out var url, out _));
+        var options = Options("node") with { ListenPeerUrl = url, InitialCluster = [new ClusterMember("node", url)] };
+        var error = await Assert.ThrowsAsync<NodeStartException>(
+            () => NodeHost.StartAsync(options, NullLoggerFactory.Instance));
+        Assert.StartsWith("only synod serve has links over ZeroMQ", error.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Otherwise the group would skip commands of its new log, because the old state has later ones.</summary>
     [Fact]
     public async Task State_on_disk_whose_journal_is_missing_is_refused()

@@ -1,7 +1,6 @@
 using Synod.Contracts.Typed;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
-using Synod.Hosting.Serving;
 
 namespace Synod.Api.Console.Status;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Synod.Hosting;
-using Synod.Hosting.Serving;
 using Synod.Node.Stores;
 
 namespace Synod.Server.Serving.Apis;

@@ -1,6 +1,6 @@
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
-using Synod.Hosting.Serving;
+using Synod.Hosting;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using Synod.Api.ZooKeeper;
 using Synod.Api.ZooKeeper.Monitoring;
 using Synod.Hosting;
-using Synod.Hosting.Serving;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Groups;
 

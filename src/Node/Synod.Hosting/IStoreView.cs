@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Contracts;
 
-namespace Synod.Hosting.Serving;
+namespace Synod.Hosting;
 
 /// <summary>
 /// What the console shows of a store that not every program contains. The API of the store supplies it, so that the
