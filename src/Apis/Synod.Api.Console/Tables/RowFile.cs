@@ -13,6 +13,8 @@ internal static class RowFile
     private const string Form =
         """Each line is one object: {"state":"...","table":"...","key":"...","value":...}. jq -c writes such lines""";
 
+    private static readonly UTF8Encoding s_utf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+
     /// <summary>The rows from the beginning of the file, with the numbers of their lines.</summary>
     /// <exception cref="StateFormatException">A line is no row.</exception>
     public static IEnumerable<(int Number, RowLine Row)> Read(Stream file)
@@ -42,19 +44,11 @@ internal static class RowFile
         }
     }
 
-    /// <summary>Windows PowerShell writes UTF-16. The detection of .NET would replace invalid bytes.</summary>
+    /// <summary>The reader skips the byte order mark of its encoding. Its detection would hide invalid bytes.</summary>
     private static StreamReader Open(Stream file)
     {
         file.Position = 0;
-        Encoding encoding = (file.ReadByte(), file.ReadByte()) switch
-        {
-            (0xFF, 0xFE) => new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-            (0xFE, 0xFF) => new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-            (0x1F, 0x8B) => throw Mistake(1, "the file is compressed; unpack it first"),
-            _ => new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
-        };
-        file.Position = 0;
-        return new StreamReader(file, encoding, detectEncodingFromByteOrderMarks: false, leaveOpen: true);
+        return new StreamReader(file, s_utf8, detectEncodingFromByteOrderMarks: false, leaveOpen: true);
     }
 
     private static string? ReadLine(StreamReader reader, int number)
@@ -77,7 +71,8 @@ internal static class RowFile
         }
         catch (DecoderFallbackException)
         {
-            throw Mistake(number, "this line or one soon after it is not UTF-8. Save the file as UTF-8");
+            throw Mistake(
+                number, "this line or one soon after it is not UTF-8. Unpack a compressed file, or save it as UTF-8");
         }
     }
 
