@@ -55,9 +55,8 @@ internal sealed class Instances(string system, string directory, string? executa
     {
         await using IBookings bookings = system switch
         {
-            "synod" => await SynodBookings<Hall>.StartAsync(number, directory),
-            "older" => await SynodBookings<OlderHall>.StartAsync(number, directory, isPeer: true),
-            "other" => await SynodBookings<Hall>.StartAsync(number, directory, isPeer: true),
+            "synod" => await SynodBookings.StartAsync(number, directory),
+            "other" => await SynodBookings.StartAsync(number, directory, isPeer: true),
             _ => new PostgresBookings(),
         };
         while (await Console.In.ReadLineAsync() is { } line)

@@ -1,11 +1,10 @@
 // Three instances of an application book seats, with typed state and with PostgreSQL. The systems take turns.
 //
-//     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- DIRECTORY ROUNDS SECONDS [PEER]
+//     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- DIRECTORY ROUNDS SECONDS PEER
 //     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- ranges DIRECTORY
 //     dotnet run -c Release --project bench/Synod.Embedding.Bookings -- commands|lookups|conversion
 //
 // PEER is the folder with the programs of PostgreSQL, or the executable of another build of this program.
-// Without it, the other system is "older": the same state without the contract.
 // The directory must be on a real disk. On Debian 12, the programs of PostgreSQL are in /usr/lib/postgresql/15/bin.
 using System.Globalization;
 using Synod.Embedding.Bookings;
@@ -26,16 +25,16 @@ if (args is ["lookups"] or ["conversion"])
     await (args[0] == "lookups" ? BatchWork.MeasureLookupsAsync() : BatchWork.MeasureConversionAsync());
     return 0;
 }
-if (args is not (["ranges", _] or [_, _, _] or [_, _, _, _]))
+if (args is not (["ranges", _] or [_, _, _, _]))
 {
-    Console.Error.WriteLine("usage: DIRECTORY ROUNDS SECONDS [PEER], ranges DIRECTORY, commands, lookups, conversion");
+    Console.Error.WriteLine("usage: DIRECTORY ROUNDS SECONDS PEER, ranges DIRECTORY, commands, lookups, conversion");
     return 2;
 }
 
 var directory = Directory.CreateDirectory(Path.Combine(args[args.Length == 2 ? 1 : 0], Path.GetRandomFileName()));
 try
 {
-    await (args.Length == 2 ? SynodBookings<Hall>.MeasureRangesAsync(directory.FullName) : CompareAsync());
+    await (args.Length == 2 ? SynodBookings.MeasureRangesAsync(directory.FullName) : CompareAsync());
 }
 finally
 {
@@ -55,7 +54,7 @@ async Task CompareAsync()
     {
         await servers.StartAsync();
     }
-    var name = otherBuild is not null ? "other" : servers is null ? "older" : "postgres";
+    var name = servers is null ? "other" : "postgres";
     using var synod = new Instances("synod", directory.FullName);
     using var peer = new Instances(name, Path.Combine(directory.FullName, "peer"), otherBuild);
     await Task.WhenAll(synod.FillAsync(), peer.FillAsync());

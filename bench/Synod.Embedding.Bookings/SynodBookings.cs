@@ -1,19 +1,17 @@
 using System.Diagnostics;
 using System.Globalization;
-using Synod.Contracts.Typed;
 using Synod.Embedding.Proposals;
 
 namespace Synod.Embedding.Bookings;
 
 /// <summary>The seats as typed state.</summary>
-internal sealed class SynodBookings<T>(SynodNode node) : IBookings
-    where T : TypedStateMachine, IHall, new()
+internal sealed class SynodBookings(SynodNode node) : IBookings
 {
     private const int RowsPerFill = 1000;
 
-    private readonly Replicated<T> _hall = node.StateMachine<T>("hall");
+    private readonly Replicated<Hall> _hall = node.StateMachine<Hall>("hall");
 
-    public static async Task<SynodBookings<T>> StartAsync(
+    public static async Task<SynodBookings> StartAsync(
         int number, string directory, int members = Instances.Count, bool isPeer = false)
     {
         var firstPort = isPeer ? 24905 : 24900;
@@ -23,14 +21,14 @@ internal sealed class SynodBookings<T>(SynodNode node) : IBookings
         {
             options.Members[$"n{member}"] = $"http://127.0.0.1:{firstPort + member}";
         }
-        return new(await SynodNode.StartAsync(options.AddStateMachine<T>("hall")));
+        return new(await SynodNode.StartAsync(options.AddStateMachine<Hall>("hall")));
     }
 
     /// <summary>Reads the seats of random shows among a thousand rows and among a million, in turns.</summary>
     public static async Task MeasureRangesAsync(string directory)
     {
         const int Reads = 5000;
-        await using var alone = await SynodBookings<Hall>.StartAsync(1, directory, members: 1);
+        await using var alone = await SynodBookings.StartAsync(1, directory, members: 1);
         (string Table, int Rows, List<double> Local, List<double> Linearizable)[] tables =
             [("few", 1000, [], []), ("many", 1_000_000, [], [])];
         var before = GC.GetTotalMemory(forceFullCollection: true);

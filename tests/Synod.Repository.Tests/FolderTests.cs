@@ -50,22 +50,6 @@ public sealed partial class FolderTests
         Assert.Equal(folders.Split(' '), users.Distinct().Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Each of these files chooses between the contract and the inference (decision 0124).</summary>
-    [Fact]
-    public void Only_the_dispatching_files_name_the_inference()
-    {
-        const string Typed = "src/Core/Synod.Contracts/Typed";
-        var inference = Repository.Files($"{Typed}/Inference", ".cs").ToList();
-        var names = inference.SelectMany(TypesIn).Append("Inferred").ToList();
-        var users = from file in Repository.Files(Typed, ".cs").Except(inference)
-                    where Regex.IsMatch(CodeOf(file), $@"\b({string.Join('|', names)})\b")
-                    select Path.GetFileNameWithoutExtension(file);
-        Assert.Equal(
-            "GivenInferredRow IndexedProperty LooseProperty Registration RowCodec StateJson StateShape StoredCommand "
-            + "TypeShapes UnitOfWork",
-            string.Join(' ', users.Order(StringComparer.Ordinal)));
-    }
-
     [Fact]
     public void The_folders_of_the_host_have_no_cycle()
     {

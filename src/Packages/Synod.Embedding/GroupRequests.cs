@@ -22,8 +22,8 @@ internal sealed class GroupRequests(SynodNode node, string name)
     public StateMachineNode? Group => node.Host?.Group(name);
 
     /// <summary>This replica of a typed state, if it belongs to a cluster. Its rows need no turn of an actor.</summary>
-    public TypedStateMachine? Replica =>
-        Group is { Status.Serving: true } group ? group.State.Machine as TypedStateMachine : null;
+    public ContractState? Replica =>
+        Group is { Status.Serving: true } group ? group.State.Machine as ContractState : null;
 
     public static bool IsNotDone(Failure failure) => MayRetryCommand(failure)
         || failure is Failure.NotServing or Failure.NoSpace or Failure.LimitExceeded or Failure.NotAllowed;
@@ -70,10 +70,10 @@ internal sealed class GroupRequests(SynodNode node, string name)
     }
 
     /// <summary>The replica of a typed state, when its commands can be sent.</summary>
-    public Task<(TypedStateMachine? Done, Failure? Failure)> AwaitLeaderAsync() =>
+    public Task<(ContractState? Done, Failure? Failure)> AwaitLeaderAsync() =>
         Replica is { } replica && Group?.Status.Leader != NodeId.None
-            ? Task.FromResult<(TypedStateMachine?, Failure?)>((replica, null))
-            : QueryAsync(static state => (TypedStateMachine)state, false, true, null, CancellationToken.None);
+            ? Task.FromResult<(ContractState?, Failure?)>((replica, null))
+            : QueryAsync(static state => (ContractState)state, false, true, null, CancellationToken.None);
 
     public string ReasonOf(Failure failure) =>
         node.ProblemOf(name) ?? failure switch

@@ -26,13 +26,13 @@ public sealed class Replicated<T>
     }
 
     /// <summary>
-    /// Why this version of the application cannot use the rows of a <see cref="TypedStateMachine"/>, with table and
+    /// Why this version of the application cannot use the rows of a <see cref="ContractState"/>, with table and
     /// property; null if no reason is known. The health check has it too.
     /// </summary>
     public string? Problem => _typed.Upkeep.Problem;
 
     /// <summary>
-    /// The same <see cref="TypedStateMachine"/> for the holder of a lock or a leadership. Each command, read and watch
+    /// The same <see cref="ContractState"/> for the holder of a lock or a leadership. Each command, read and watch
     /// of the result first checks the lock, and throws a <see cref="LockLostException"/> if it is lost. Once such a
     /// call has succeeded, no command of a former holder can take effect, even if that holder was suspended.
     /// </summary>
@@ -51,7 +51,7 @@ public sealed class Replicated<T>
             : throw new ArgumentException("The lock does not come from a SynodClient.", nameof(held));
     }
 
-    /// <summary>Carries out a command of a <see cref="TypedStateMachine"/>, at most once.</summary>
+    /// <summary>Carries out a command of a <see cref="ContractState"/>, at most once.</summary>
     /// <typeparam name="TAnswer">What the command returns.</typeparam>
     /// <param name="command">The command. If its Apply throws, nothing changes, and this call throws the same.</param>
     /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
@@ -66,7 +66,7 @@ public sealed class Replicated<T>
         _typed.ExecuteAsync(command, null, _fenced, cancellationToken);
 
     /// <summary>
-    /// Carries out a command of a <see cref="TypedStateMachine"/> that may be repeated after any failure, on any
+    /// Carries out a command of a <see cref="ContractState"/> that may be repeated after any failure, on any
     /// instance. A repetition gets the first answer, or the first exception of Apply. The cluster remembers the id for
     /// at least <see cref="SynodNodeOptions.RequestIdRetention"/>.
     /// </summary>
@@ -119,7 +119,7 @@ public sealed class Replicated<T>
     /// <typeparam name="TResult">What is read.</typeparam>
     /// <param name="read">
     /// Reads the state. It must be short, change nothing, and return nothing that later commands change. For a
-    /// <see cref="TypedStateMachine"/> it gets a copy, so it may take long and return anything.
+    /// <see cref="ContractState"/> it gets a copy, so it may take long and return anything.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="SynodException">The state could not be read in time.</exception>
@@ -140,7 +140,7 @@ public sealed class Replicated<T>
             : ReadAsHolderAsync(_fenced, read, cancellationToken);
 
     /// <summary>
-    /// Follows rows of a <see cref="TypedStateMachine"/>. The first list adds the present rows, and can be empty. Each
+    /// Follows rows of a <see cref="ContractState"/>. The first list adds the present rows, and can be empty. Each
     /// further one has every change of one or more whole commands, in their order.
     /// </summary>
     /// <typeparam name="TRow">The type of the rows.</typeparam>

@@ -152,7 +152,7 @@ public sealed class SynodNodeOptions
     public long StoreBytesMax { get; set; }
 
     /// <summary>
-    /// The most memory for the rows and indexes of each <see cref="TypedStateMachine"/>; 0 for its share of the memory.
+    /// The most memory for the rows and indexes of each <see cref="ContractState"/>; 0 for its share of the memory.
     /// The lowest limit among the members counts.
     /// </summary>
     public long StateBytesMax { get; set; }
@@ -283,7 +283,7 @@ public sealed class SynodNodeOptions
     }
 
     /// <summary>
-    /// Takes the place of the call that has added a <see cref="TypedStateMachine"/>. The node keeps its copy while a
+    /// Takes the place of the call that has added a <see cref="ContractState"/>. The node keeps its copy while a
     /// member still adds the state machine. When all members have this call, they <b>delete its data</b>. The call can
     /// be dropped after that, unless other state machines follow it.
     /// </summary>

@@ -29,7 +29,7 @@ public static class TestState
     /// <exception cref="BackupException">The backup is damaged.</exception>
     /// <exception cref="ArgumentException">The file lacks the state.</exception>
     public static TestState<T> Open<T>(string path, string state, params string[] otherStates)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(otherStates);
@@ -43,7 +43,7 @@ public static class TestState
     }
 
     private static TestState<T> OpenBackup<T>(Stream file, string state)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         var replicas = BackupRows.ReadReplicas(
             file, name => name == state ? new T() : new UntypedState(), static _ => { }, CancellationToken.None);
@@ -55,7 +55,7 @@ public static class TestState
     }
 
     private static TestState<T> OpenExport<T>(Stream file, string state, string[] otherStates)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         var opened = new TestState<T>();
         var machine = new T();

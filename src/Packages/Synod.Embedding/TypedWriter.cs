@@ -137,15 +137,7 @@ internal sealed class TypedWriter(
 
     private void Conclude(Call call, Attempt committed)
     {
-        if (committed.Next is { } next)
-        {
-            lock (_gate)
-            {
-                call.Command = next;
-                call.IsSent = false;
-            }
-        }
-        else if (committed.Error is { } error)
+        if (committed.Error is { } error)
         {
             call.Result.TrySetException(error is StateFullException full ? state.Refusal(full) : error);
         }
@@ -222,7 +214,7 @@ internal sealed class TypedWriter(
 
     private sealed class Call(IWork command)
     {
-        public IWork Command { get; set; } = command;
+        public IWork Command { get; } = command;
 
         public long Began { get; } = Stopwatch.GetTimestamp();
 

@@ -1,4 +1,5 @@
 using Synod.Client;
+using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;
 
@@ -55,7 +56,7 @@ public sealed class StoredApplicationTests : IDisposable
             }
             if (format > 4)
             {
-                await StoredBills.AssertContinuesAsync(nodes[1].StateMachine<StoredBills>("bills"));
+                await StoredBills.AssertContinuesAsync(nodes[1].StateMachine<StoredBills>("bills"), format);
             }
             if (format > 5)
             {
@@ -103,51 +104,21 @@ public sealed class StoredApplicationTests : IDisposable
         }
     }
 
-    [Theory]
-    [Trait("Category", "Slow")]
-    [InlineData(5)]
-    [InlineData(6)]
-    [InlineData(7)]
-    [InlineData(8)]
-    public async Task The_typed_states_open_under_the_contract(int format)
-    {
-        await UnpackAsync(format);
-        await RunAsync(_directory, format, nodes => MovedStates.AssertWholeAsync(nodes[0], format), MovedStates.AddTo);
-    }
-
+    /// <summary><c>ContractRowTests</c> keep the marked value instead.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_row_with_an_uncertain_mark_opens_and_no_stored_value_is_lost()
+    public async Task A_row_with_an_uncertain_mark_opens_when_its_property_is_removed()
     {
-        var archive = Release.PathOf("format-8-marks.tar.br");
-        if (Release.IsRecording && !File.Exists(archive))
-        {
-            var recorded = Directory.CreateDirectory(Path.Combine(_directory, "recorded")).FullName;
-            DirectoryArchive.Unpack(Release.PathOf("format-5-application.tar.br"), recorded);
-            await RunAsync(recorded, 5, async nodes =>
-            {
-                await StoredMarks.WriteAsync(nodes[0].StateMachine<StoredMarks>("bills"));
-                await using var backup = File.Create(Path.Combine(recorded, Backup));
-                await nodes[0].BackupAsync(backup);
-            }, AddMarks);
-            DirectoryArchive.Pack(recorded, archive);
-        }
-        DirectoryArchive.Unpack(archive, _directory);
+        DirectoryArchive.Unpack(Release.PathOf("format-8-marks.tar.br"), _directory);
 
         await RunAsync(
             _directory, 5, nodes => StoredMarks.AssertWholeAsync(nodes[1].StateMachine<StoredMarks>("bills")),
-            AddMarks);
-        await RunAsync(
-            _directory, 5, nodes => StoredMarks.AssertCountsAreKeptAsync(nodes[2].StateMachine<StoredBills>("bills")));
+            static (options, _) => options.AddStateMachine<StoredMarks>("bills"));
 
-        var options = new SynodNodeOptions { DataDirectory = Path.Combine(_directory, "restored") };
-        AddMarks(options.AddStateMachine<Counter>("counter"), 5);
-        await using var file = File.OpenRead(Path.Combine(_directory, Backup));
-        await SynodNode.RestoreAsync(file, options);
-        await using var restored = await SynodNode.StartAsync(options);
-        await StoredMarks.AssertWholeAsync(restored.StateMachine<StoredMarks>("bills"));
-
-        static void AddMarks(SynodNodeOptions options, int _) => options.AddStateMachine<StoredMarks>("bills");
+        var backup = Path.Combine(_directory, Backup);
+        Assert.Equal(40, TestState.Open<StoredMarks>(backup, "bills").State.Bills.Count);
+        var refusal = Assert.Throws<StateFormatException>(() => TestState.Open<StoredBills>(backup, "bills"));
+        Assert.Contains("bills[bill 7] cannot be read", refusal.Message, StringComparison.Ordinal);
     }
 
     private static void AddReleasedStates(SynodNodeOptions options, int format)
@@ -196,11 +167,22 @@ public sealed class StoredApplicationTests : IDisposable
         }));
         try
         {
+            await Task.WhenAll(nodes.Select(AwaitMoveAsync));
             await use(nodes);
         }
         finally
         {
             await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
+        }
+    }
+
+    /// <summary>A member is refused until each other one has started with the contract.</summary>
+    private static async Task AwaitMoveAsync(SynodNode node)
+    {
+        foreach (var state in node.Options.StateMachineTypes.Keys.Select(name => node.States[name]))
+        {
+            await Waiting.UntilAsync(() => Task.FromResult(
+                !state.IsTyped || state.Upkeep is { Checked.IsCompleted: true, Problem: null }));
         }
     }
 

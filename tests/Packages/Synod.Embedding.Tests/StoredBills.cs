@@ -3,8 +3,8 @@ using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;
 
-/// <summary>The typed state in the archives of a release. Its types must stay as they are.</summary>
-internal sealed class StoredBills() : TypedStateMachine(StoredBillsJson.Default)
+/// <summary>The typed state in the archives of a release. It had no contract there.</summary>
+internal sealed class StoredBills() : ContractState(StoredBillsJson.Default)
 {
     private const int Count = 40;
 
@@ -33,12 +33,19 @@ internal sealed class StoredBills() : TypedStateMachine(StoredBillsJson.Default)
         }
     }
 
-    /// <summary>A repeated request gets its first answer, and a new one counts.</summary>
-    public static async Task AssertContinuesAsync(Replicated<StoredBills> bills)
+    /// <summary>A repeated request has no effect, and a new one counts.</summary>
+    public static async Task AssertContinuesAsync(Replicated<StoredBills> bills, int format)
     {
-        Assert.Equal(
-            new StoredReceipt(SumUpTo(4), StoredBillStage.Paid),
-            await bills.ExecuteAsync(Adding(4), requestId: "request 4"));
+        var repeated = bills.ExecuteAsync(Adding(4), requestId: "request 4");
+        if (format > 5)
+        {
+            Assert.Equal(new StoredReceipt(SumUpTo(4), StoredBillStage.Paid), await repeated);
+        }
+        else
+        {
+            var refusal = await Assert.ThrowsAsync<StateFormatException>(() => repeated);
+            Assert.Matches("was carried out.*names of the enums", refusal.Message);
+        }
         Assert.Equal(SumUpTo(Count + 1), (await bills.ExecuteAsync(Adding(Count + 1))).Sum);
     }
 
@@ -56,10 +63,10 @@ internal enum StoredBillStage
     Cancelled,
 }
 
-internal sealed record StoredBillLine(string Item, int Count);
+internal sealed record StoredBillLine(string Item, int Count) : OpenRecord;
 
 internal sealed record StoredBill(
-    decimal Amount, StoredBillStage Stage, DateTimeOffset Due, List<StoredBillLine> Lines, string? Note);
+    decimal Amount, StoredBillStage Stage, DateTimeOffset Due, List<StoredBillLine> Lines, string? Note) : OpenRecord;
 
 internal sealed record StoredReceipt(decimal Sum, StoredBillStage Stage);
 

@@ -53,7 +53,7 @@ public sealed partial class StoredContractTests : IDisposable
             == "synod data directory, format 8";
 
     private SynodNodeOptions OptionsOf<T>(string folder)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         var options = new SynodNodeOptions
         {

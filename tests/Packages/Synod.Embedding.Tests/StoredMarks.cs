@@ -4,22 +4,16 @@ using Synod.Contracts.Typed;
 namespace Synod.Embedding.Tests;
 
 /// <summary>
-/// A later version of <see cref="StoredBills"/>, which calculates the count of a line. It has edited a line in a row of
-/// 0.2.0, and so that line has an <c>$uncertain</c> mark with its stored count.
+/// A later version of <see cref="StoredBills"/>, which calculates the count of a line and gives up the stored ones.
+/// Before its move, it has edited a line of bill 7, which so has an <c>$uncertain</c> mark with its stored count.
 /// </summary>
-internal sealed partial class StoredMarks() : TypedStateMachine(MarksJson.Default)
+internal sealed partial class StoredMarks() : ContractState(MarksJson.Default)
 {
-    public Table<Bill> Bills => Table<Bill>("bills");
+    public Table<Bill> Bills => Table<Bill>("bills", RowUpgrade.Remove("Lines[].Count", standIn: 0));
 
     public Table<StoredBillStage> Stages => Table<StoredBillStage>("stages");
 
     public Cell<decimal> Sum => Cell("sum", 0m);
-
-    public static async Task WriteAsync(Replicated<StoredMarks> bills)
-    {
-        await bills.RunAsync(static state => state.Bills["bill 7"].Lines[0] = new("Farbe"));
-        await bills.RunAsync(static state => state.Bills["bill 8"] = state.Bills["bill 8"] with { Note = "edited" });
-    }
 
     public static async Task AssertWholeAsync(Replicated<StoredMarks> bills)
     {
@@ -29,25 +23,14 @@ internal sealed partial class StoredMarks() : TypedStateMachine(MarksJson.Defaul
         Assert.Equal(("edited", new Line("Größe")), (rows["bill 8"].Note, rows["bill 8"].Lines.Single()));
     }
 
-    /// <summary>The version that stores the count gets each one back, and refuses only the marked row.</summary>
-    public static async Task AssertCountsAreKeptAsync(Replicated<StoredBills> bills)
-    {
-        Assert.Equal(8, await bills.ReadAsync(static state => state.Bills["bill 8"].Lines.Single().Count));
-        Assert.Equal(9, await bills.ReadAsync(static state => state.Bills["bill 9"].Lines.Single().Count));
-        var refusal = await Assert.ThrowsAsync<StateFormatException>(
-            () => bills.ReadAsync(static state => state.Bills["bill 7"]));
-        Assert.Contains("uncertain", refusal.Message, StringComparison.Ordinal);
-    }
-
-    internal sealed record Line(string Item)
+    internal sealed record Line(string Item) : OpenRecord
     {
         public int Count => Item.Length * 1000;
     }
 
     internal sealed record Bill(
-        decimal Amount, StoredBillStage Stage, DateTimeOffset Due, List<Line> Lines, string? Note);
+        decimal Amount, StoredBillStage Stage, DateTimeOffset Due, List<Line> Lines, string? Note) : OpenRecord;
 
-    [JsonSerializable(typeof(Act))]
     [JsonSerializable(typeof(Bill))]
     private sealed partial class MarksJson : JsonSerializerContext;
 }

@@ -4,10 +4,10 @@ using Synod.Contracts.Typed;
 namespace Synod.Embedding.Tests;
 
 /// <summary>
-/// The typed state with typed ids, and with calculated and omitted properties, in the archives of a release. Its types
-/// must stay as they are.
+/// The typed state with typed ids, and with calculated and omitted properties, in the archives of a release. It had
+/// no contract there.
 /// </summary>
-internal sealed class StoredParcels() : TypedStateMachine(StoredParcelsJson.Default)
+internal sealed class StoredParcels() : ContractState(StoredParcelsJson.Default)
 {
     /// <summary>With a snapshot after 30 decrees, some rows are in a snapshot, and some only in the journal.</summary>
     private const int Count = 40;
@@ -59,9 +59,9 @@ internal readonly record struct StoredParcelId(long Number);
 
 internal readonly record struct StoredSenderId(Guid Value);
 
-internal sealed record StoredParcel(StoredSenderId Sender, int Grams)
+internal sealed record StoredParcel(StoredSenderId Sender, int Grams) : OpenRecord
 {
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault), StoredDefault(0)]
     public int Insured { get; init; }
 
     public decimal Postage => Grams * 0.01m;

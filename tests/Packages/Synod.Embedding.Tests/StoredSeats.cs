@@ -3,8 +3,8 @@ using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;
 
-/// <summary>The typed state with indexes in the archives of a release. Its types must stay as they are.</summary>
-internal sealed class StoredSeats() : TypedStateMachine(StoredSeatsJson.Default)
+/// <summary>The typed state with indexes in the archives of a release. It had no contract there.</summary>
+internal sealed class StoredSeats() : ContractState(StoredSeatsJson.Default)
 {
     /// <summary>With a snapshot after 30 decrees, some rows are in a snapshot, and some only in the journal.</summary>
     private const int Count = 50;
@@ -98,7 +98,7 @@ internal enum StoredSeatKind
 }
 
 internal sealed record StoredSeat(
-    string Customer, StoredSeatKind Kind, decimal Price, string? Code, DateTimeOffset? HeldUntil);
+    string Customer, StoredSeatKind Kind, decimal Price, string? Code, DateTimeOffset? HeldUntil) : OpenRecord;
 
 /// <summary>Returns the number of seats. It reads them as a range, which only format 6 can store.</summary>
 internal sealed record TakeStoredSeat(string Key, StoredSeat Seat) : ICommand<StoredSeats, int>

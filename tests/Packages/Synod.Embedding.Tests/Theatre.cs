@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Synod.Contracts;
 using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;
 
 /// <summary>The first version of an application. It knows no index.</summary>
-internal sealed class OldTheatre() : TypedStateMachine(TheatreJson.Default)
+internal sealed class OldTheatre() : ContractState(TheatreJson.Default)
 {
     public Table<OldTicket> Tickets => Table<OldTicket>("tickets");
 
@@ -15,7 +16,7 @@ internal sealed class OldTheatre() : TypedStateMachine(TheatreJson.Default)
 }
 
 /// <summary>The second version has further properties, and indexes.</summary>
-internal sealed class Theatre() : TypedStateMachine(TheatreJson.Default)
+internal sealed class Theatre() : ContractState(TheatreJson.Default)
 {
     public Table<Ticket> Tickets => Table<Ticket>("tickets");
 
@@ -30,8 +31,8 @@ internal sealed class Theatre() : TypedStateMachine(TheatreJson.Default)
     public TableIndex<Ticket> Ends => Tickets.ExpiryIndex(nameof(Ticket.Until));
 }
 
-/// <summary>The third version renames a property.</summary>
-internal sealed class RenamedTheatre() : TypedStateMachine(TheatreJson.Default)
+/// <summary>Another successor of the first version renames a property.</summary>
+internal sealed class RenamedTheatre() : ContractState(TheatreJson.Default)
 {
     public Table<RenamedTicket> Tickets => Table<RenamedTicket>("tickets", RowUpgrade.Rename("Holder", "Guest"));
 
@@ -39,13 +40,13 @@ internal sealed class RenamedTheatre() : TypedStateMachine(TheatreJson.Default)
 }
 
 /// <summary>The same rename without its upgrade.</summary>
-internal sealed class CarelessTheatre() : TypedStateMachine(TheatreJson.Default)
+internal sealed class CarelessTheatre() : ContractState(TheatreJson.Default)
 {
     public Table<RenamedTicket> Tickets => Table<RenamedTicket>("tickets");
 }
 
 /// <summary>A version whose upgrade changes an indexed value.</summary>
-internal sealed class LoudTheatre() : TypedStateMachine(TheatreJson.Default)
+internal sealed class LoudTheatre() : ContractState(TheatreJson.Default)
 {
     public Table<OldTicket> Tickets => Table<OldTicket>("tickets", RowUpgrade.TwoWay(
         row => Change(row, static name => name.ToUpperInvariant()),
@@ -60,27 +61,28 @@ internal sealed class LoudTheatre() : TypedStateMachine(TheatreJson.Default)
     }
 }
 
-internal sealed record OldTicket(string Holder, string Show = "", int? Seat = null, List<OldExtra>? Extras = null);
+internal sealed record OldTicket(string Holder, string Show = "", int? Seat = null, List<OldExtra>? Extras = null)
+    : OpenRecord;
 
-internal sealed record OldExtra(string Name, int Count);
+internal sealed record OldExtra(string Name, int Count) : OpenRecord;
 
 internal sealed record Ticket(
     string Holder, string Show = "", int? Seat = null, List<Extra>? Extras = null, decimal Price = 10,
-    DateTimeOffset? Until = null);
+    DateTimeOffset? Until = null) : OpenRecord;
 
-internal sealed record Extra(string Name, int Count, string? Note);
+internal sealed record Extra(string Name, int Count, string? Note) : OpenRecord;
 
 internal sealed record RenamedTicket(
-    string Guest = "", string Show = "", int? Seat = null, List<OldExtra>? Extras = null);
+    string Guest = "", string Show = "", int? Seat = null, List<OldExtra>? Extras = null) : OpenRecord;
 
 /// <summary>A command of any state that a test writes as a function.</summary>
 [JsonConverter(typeof(ActConverter))]
-internal sealed record Act(Func<TypedStateMachine, object?> Function) : ICommand<TypedStateMachine, object?>
+internal sealed record Act(Func<ContractState, object?> Function) : ICommand<ContractState, object?>
 {
     public static ICommand<T, object?> On<T>(Func<T, object?> function)
-        where T : TypedStateMachine => new Act(state => function((T)state));
+        where T : ContractState => new Act(state => function((T)state));
 
-    public object? Apply(TypedStateMachine state) => Function(state);
+    public object? Apply(ContractState state) => Function(state);
 }
 
 internal sealed class ActConverter : JsonConverter<Act>
@@ -102,11 +104,23 @@ internal sealed class ActConverter : JsonConverter<Act>
 
 internal static class Acts
 {
+    /// <summary>Starts a version on one of the members 1 and 2 of a replica. It builds no index.</summary>
+    public static void Admit(ContractState replica, ContractState version, string member)
+    {
+        var registration = new Registration(new(member, ["1", "2"], ["1", "2"], static _ => false), long.MaxValue);
+        var builder = new TransactionBuilder(version, replica.Rows, 1, 0);
+        builder.TryAdd(registration.Step, out var attempt);
+        Assert.Null(attempt.Error);
+        Assert.Null(registration.Refusal);
+        var outcome = ((IStateMachine)replica).Apply(default, builder.Transaction.ToBytes(), wantOutcome: true)!;
+        Assert.True(TransactionOutcome.IsCommitted(outcome));
+    }
+
     public static object? Run<T>(this TestState<T> state, Func<T, object?> function)
-        where T : TypedStateMachine, new() => state.Execute(Act.On(function));
+        where T : ContractState, new() => state.Execute(Act.On(function));
 
     public static Task<object?> RunAsync<T>(this Replicated<T> state, Func<T, object?> function)
-        where T : TypedStateMachine => state.ExecuteAsync(Act.On(function));
+        where T : ContractState => state.ExecuteAsync(Act.On(function));
 }
 
 internal sealed record Sell(string Key, string Holder) : ICommand<OldTheatre, List<OldTicket>>

@@ -1,18 +1,18 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
-using static Synod.Embedding.Tests.Versions.BillingTests;
 
 namespace Synod.Embedding.Tests;
 
 /// <summary>Versions, queries, limits and signals of a typed state in a cluster.</summary>
 [Trait("Category", "Slow")]
-public sealed class TypedClusterTests : IAsyncLifetime
+public sealed partial class TypedClusterTests : IAsyncLifetime
 {
     private readonly string _name = $"s{Guid.NewGuid():N}"; // Listeners see the nodes of all tests.
     private Action<SynodNodeOptions> _version = null!;
@@ -105,7 +105,7 @@ public sealed class TypedClusterTests : IAsyncLifetime
 
         Assert.Equal(4, await At<RenamedTheatre>(0).ReadAsync(s => s.ByGuest.Find("ann").Count));
         await DeployAsync<OldTheatre>(2);
-        Assert.Contains("has written tickets[d]", await UntilProblemAsync<OldTheatre>(2));
+        Assert.Contains("rollback is no longer possible", await UntilProblemAsync<OldTheatre>(2));
     }
 
     [Fact]
@@ -113,13 +113,11 @@ public sealed class TypedClusterTests : IAsyncLifetime
     {
         await StartAsync<OldTheatre>();
         await At<OldTheatre>(0).ExecuteAsync(new Sell("a", "ann"));
+
         await DeployAsync<CarelessTheatre>(1);
 
-        Assert.Contains("tickets[a]: It has $.Holder and lacks $.Guest", await UntilProblemAsync<CarelessTheatre>(1));
-        await UntilHealthAsync(0, HealthStatus.Degraded, "n2 runs another version: tickets: one version has $.Guest");
-
-        await At<OldTheatre>(0).RunAsync(s => s.Tickets.Remove("a"));
-        await UntilHealthAsync(1, HealthStatus.Degraded);
+        Assert.Matches("""tickets: Holder is recorded.*Rename\("Holder""", await UntilProblemAsync<CarelessTheatre>(1));
+        await UntilHealthAsync(0, HealthStatus.Healthy);
     }
 
     [Fact]
@@ -127,12 +125,12 @@ public sealed class TypedClusterTests : IAsyncLifetime
     {
         var url = $"http://127.0.0.1:{TestPorts.Take()}";
         await StartAsync<OldTheatre>(options => options.ClientUrl = options.Name == "n1" ? url : null);
-        await At<OldTheatre>(0).ExecuteAsync(new Sell("private-key", "ann"));
-        await DeployAsync<CarelessTheatre>(1);
+        await At<OldTheatre>(0).RunAsync(s => s.Tickets["private-key"] = s.Tickets["b"] = new("ann", "x", 1));
+        await DeployAsync<Theatre>(1);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         await Waiting.UntilAsync(async () => (await CheckAsync()).Contains("state_unusable"));
-        Assert.Matches("n2[^}]*it cannot read a stored row of tickets", await CheckAsync());
+        Assert.Matches("n2[^}]*the cluster refuses its version", await CheckAsync());
         Assert.DoesNotContain("private-key", await CheckAsync());
         await Waiting.UntilAsync(() => Task.FromResult(Nodes[1].Host!.State.Phase == NodePhase.Ready));
 
@@ -143,22 +141,22 @@ public sealed class TypedClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_row_with_a_new_member_of_an_enum_leaves_the_old_instances_in_service()
+    public async Task A_new_member_of_an_enum_is_stored_when_no_old_instance_is_left()
     {
-        await StartAsync<StagedBooks<Stage>>();
-        await UntilHealthAsync(0, HealthStatus.Healthy);
-        await DeployAsync<StagedBooks<MoreStages>>(1);
-        await At<StagedBooks<MoreStages>>(1).RunAsync(s => s.Bills["a"] = new(MoreStages.Open));
-        await UntilHealthAsync(1, HealthStatus.Healthy);
-        await UntilHealthAsync(0, HealthStatus.Healthy);
-        await At<StagedBooks<MoreStages>>(1).RunAsync(
-            s => (s.Bills["a"], s.Bills["b"]) = (new(MoreStages.Open), new(MoreStages.Disputed)));
+        await StartAsync<Books<Stage>>();
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => UntilHealthAsync(node, HealthStatus.Healthy)));
+        await DeployAsync<Books<MoreStages>>(1);
+        var books = At<Books<MoreStages>>(1);
 
-        await UntilHealthAsync(0, HealthStatus.Degraded, "bills[b]");
+        await books.RunAsync(s => s.Bills["a"] = new(MoreStages.Open));
+        await Assert.ThrowsAsync<StateFormatException>(DisputeAsync);
 
-        var old = At<StagedBooks<Stage>>(0);
-        Assert.Single(await old.ReadAsync(s => s.ByStage.Find(Stage.Open).ToList()));
-        await Assert.ThrowsAsync<StateFormatException>(() => old.ReadAsync(s => s.Bills["b"]));
+        Assert.Single(await At<Books<Stage>>(0).ReadAsync(s => s.ByStage.Find(Stage.Open).ToList()));
+        await DeployAsync<Books<MoreStages>>(0, 2);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => UntilHealthAsync(node, HealthStatus.Healthy)));
+        await DisputeAsync();
+
+        Task DisputeAsync() => books.RunAsync(s => s.Bills["b"] = new(MoreStages.Disputed));
     }
 
     [Fact]
@@ -171,7 +169,9 @@ public sealed class TypedClusterTests : IAsyncLifetime
         Assert.Contains("[b] cannot have the same Show, Seat as tickets[a]", await UntilProblemAsync<Theatre>(0));
         await Assert.ThrowsAsync<StateFormatException>(() => At<Theatre>(0).RunAsync(s => s.Tickets["c"] = new("")));
 
-        await At<Theatre>(0).RunAsync(s => s.Tickets.Remove("b"));
+        await DeployAsync<OldTheatre>(0);
+        await At<OldTheatre>(0).RunAsync(s => s.Tickets.Remove("b"));
+        await DeployAsync<Theatre>(0);
         await UntilHealthAsync(0, HealthStatus.Healthy);
     }
 
@@ -258,7 +258,7 @@ public sealed class TypedClusterTests : IAsyncLifetime
     }
 
     private async Task StartAsync<T>(Action<SynodNodeOptions>? configure = null, int members = 3)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         _version = options => options.AddStateMachine<T>(_name);
         _cluster = await SynodTestCluster.StartAsync(members, options =>
@@ -270,7 +270,7 @@ public sealed class TypedClusterTests : IAsyncLifetime
     }
 
     private async Task DeployAsync<T>(params int[] nodes)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         _version = options => options.AddStateMachine<T>(_name);
         foreach (var node in nodes)
@@ -280,10 +280,10 @@ public sealed class TypedClusterTests : IAsyncLifetime
     }
 
     private Replicated<T> At<T>(int node)
-        where T : TypedStateMachine => Nodes[node].StateMachine<T>(_name);
+        where T : ContractState => Nodes[node].StateMachine<T>(_name);
 
     private async Task<string?> UntilProblemAsync<T>(int node)
-        where T : TypedStateMachine
+        where T : ContractState
     {
         await Waiting.UntilAsync(() => Task.FromResult(At<T>(node).Problem is not null));
         await UntilHealthAsync(node, HealthStatus.Unhealthy, At<T>(node).Problem!);
@@ -322,4 +322,20 @@ public sealed class TypedClusterTests : IAsyncLifetime
     {
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(1);
     }
+
+    private enum Stage { Open, Paid }
+
+    private enum MoreStages { Open, Paid, Disputed }
+
+    private sealed record Bill<T>(T Stage) : OpenRecord;
+
+    private sealed class Books<T>() : ContractState(BooksJson.Default)
+    {
+        public Table<Bill<T>> Bills => Table<Bill<T>>("bills");
+
+        public TableIndex<Bill<T>> ByStage => Bills.Index(nameof(Bill<>.Stage));
+    }
+
+    [JsonSerializable(typeof(Act)), JsonSerializable(typeof(Bill<Stage>)), JsonSerializable(typeof(Bill<MoreStages>))]
+    private sealed partial class BooksJson : JsonSerializerContext;
 }

@@ -14,7 +14,8 @@ public sealed partial class TypedDeploymentTests
 
     public TypedDeploymentTests()
     {
-        Assert.True(Commit(Prepare(Register("1"))));
+        Acts.Admit(_machine, new OldTheatre(), "2");
+        Acts.Admit(_machine, _machine, "1");
         Assert.True(Commit(Prepare(Upkeep.Build(_machine.Schema.Indexes[0]))));
     }
 
@@ -26,7 +27,7 @@ public sealed partial class TypedDeploymentTests
     public void No_row_of_the_old_format_arrives_after_all_members_have_the_new_one()
     {
         var late = Prepare(s => s.Tickets["a"] = new("ANN"));
-        Assert.True(Commit(Prepare(Register("2"))));
+        Acts.Admit(_machine, _machine, "2");
 
         Assert.Equal([false, true], new[] { late, AddOnly("b") }.Select(Commit));
     }
@@ -36,7 +37,7 @@ public sealed partial class TypedDeploymentTests
     {
         Assert.Equal(0u, _machine.Schema.Formats[0].WrittenVersionIn(_machine.Rows));
 
-        Assert.True(Commit(Prepare(Register("2"))));
+        Acts.Admit(_machine, _machine, "2");
         Assert.Equal(1u, _machine.Schema.Formats[0].WrittenVersionIn(_machine.Rows));
     }
 
@@ -67,9 +68,6 @@ public sealed partial class TypedDeploymentTests
         Assert.Empty(theatre.State.Tickets);
     }
 
-    private static Upkeep.Step Register(string self) =>
-        Upkeep.Register(new(self, ["1", "2"], ["1", "2"], static _ => false), long.MaxValue);
-
     private Transaction AddOnly(string key) =>
         Prepare(s => s.ByHolder.Find("ANN").Count == 0 && s.Tickets.TryAdd(key, new("ANN")));
 
@@ -87,7 +85,7 @@ public sealed partial class TypedDeploymentTests
     private bool Commit(Transaction next) =>
         TransactionOutcome.IsCommitted(((IStateMachine)_machine).Apply(new Slot(1), next.ToBytes(), true)!);
 
-    internal class Marked() : TypedStateMachine(MarkedJson.Default)
+    internal class Marked() : ContractState(MarkedJson.Default)
     {
         public Table<OldTicket> Tickets => Table<OldTicket>("tickets", Mark);
 
@@ -108,7 +106,7 @@ public sealed partial class TypedDeploymentTests
         public OldTicket Apply(Marked state) => state.Tickets["a"] = new("ann");
     }
 
-    internal sealed class Converted() : TypedStateMachine(MarkedJson.Default)
+    internal sealed class Converted() : ContractState(MarkedJson.Default)
     {
         public TableIndex<Timed> Ends => Table<Timed>("rows").ExpiryIndex(nameof(Timed.Until));
     }

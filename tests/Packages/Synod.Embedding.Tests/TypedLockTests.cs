@@ -24,7 +24,7 @@ public sealed class TypedLockTests : IAsyncLifetime
         await Assert.ThrowsAsync<LockLostException>(() => shop.ExecuteAsync(new Count(), "id"));
         await Assert.ThrowsAsync<LockLostException>(() => shop.ReadAsync(static state => state.Total.Value));
         await Assert.ThrowsAsync<LockLostException>(
-            () => shop.WatchAsync(static state => state.Of<int>()).FirstAsync().AsTask());
+            () => shop.WatchAsync(static state => state.Numbers).FirstAsync().AsTask());
 
         await using var next = await _cluster.Nodes[1].Locks.AcquireAsync("job");
         Assert.Equal(3, await ShopAt(1).IfHeld(next).ExecuteAsync(new Count(), "id"));

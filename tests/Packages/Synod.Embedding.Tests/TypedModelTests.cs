@@ -111,7 +111,7 @@ public sealed partial class TypedModelTests
         Assert.Equal(ascending, state.State.All.Select(static row => row.Key));
     }
 
-    internal sealed class Ledger() : TypedStateMachine(LedgerJson.Default)
+    internal sealed class Ledger() : ContractState(LedgerJson.Default)
     {
         public Table<InvoiceId, Invoice> Invoices => Table<InvoiceId, Invoice>("invoices");
 
@@ -120,7 +120,7 @@ public sealed partial class TypedModelTests
         public TableIndex<Invoice> ByPaid => Invoices.Index(nameof(Invoice.Paid));
     }
 
-    internal sealed class Keyed<TKey>() : TypedStateMachine(LedgerJson.Default)
+    internal sealed class Keyed<TKey>() : ContractState(LedgerJson.Default)
         where TKey : notnull
     {
         public Table<TKey, int> All => Table<TKey, int>("rows");

@@ -13,8 +13,16 @@ public sealed partial class TypedQueryTests
 {
     private static readonly DateTimeOffset Noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
 
-    private readonly TestState<Theatre> _theatre = new();
+    private readonly TestState<OldTheatre> _old = new();
+    private readonly TestState<Theatre> _theatre;
     private readonly Theatre _machine = new();
+
+    public TypedQueryTests()
+    {
+        _theatre = _old.StartBeside<Theatre>();
+        Acts.Admit(_machine, new OldTheatre(), "1");
+        Acts.Admit(_machine, _machine, "2");
+    }
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -105,7 +113,7 @@ public sealed partial class TypedQueryTests
     }
 
     [Fact]
-    public void An_index_sees_changes_in_place_and_the_initializer_of_a_new_property()
+    public void An_index_sees_changes_in_place_and_the_default_of_a_new_property()
     {
         var old = new TestState<Plain<Bare>>();
         old.Run(s => s.All["old"] = new());
@@ -118,12 +126,11 @@ public sealed partial class TypedQueryTests
     [Fact]
     public void A_unique_index_also_binds_a_version_that_lacks_it()
     {
-        var old = _theatre.StartBeside<OldTheatre>();
-        old.Run(s => (s.Tickets["a"], s.Tickets["b"]) = (new("ann", "x", 1), new("bob", "x", 2)));
-        var error = Assert.Throws<UniqueIndexException>(() => old.Run(s => s.Tickets["0"] = new("cy", "x", 1)));
+        _old.Run(s => (s.Tickets["a"], s.Tickets["b"]) = (new("ann", "x", 1), new("bob", "x", 2)));
+        var error = Assert.Throws<UniqueIndexException>(() => _old.Run(s => s.Tickets["0"] = new("cy", "x", 1)));
         Assert.Equal(("tickets", "0", "a"), (error.Table, error.Key, error.Holder));
-        old.Run(s => (s.Tickets["a"], s.Tickets["b"]) = (s.Tickets["b"], s.Tickets["a"]));
-        old.Run(s => (s.Tickets["c"], s.Tickets["d"]) = (new("cy", "x"), new("di", "x"))); // Null equals nothing.
+        _old.Run(s => (s.Tickets["a"], s.Tickets["b"]) = (s.Tickets["b"], s.Tickets["a"]));
+        _old.Run(s => (s.Tickets["c"], s.Tickets["d"]) = (new("cy", "x"), new("di", "x"))); // Null equals nothing.
         Assert.Equal(["c", "d", "b", "a"], _theatre.State.BySeat.Find("x").Keys);
         Assert.Equal(4, _theatre.State.ByPrice.Find(10).Count);
     }
@@ -138,7 +145,7 @@ public sealed partial class TypedQueryTests
         Assert.False(_machine.Rows.HasIndexes);
         var old = new TestState<OldTheatre>();
         old.Execute(duplicates);
-        Assert.Throws<UniqueIndexException>(old.StartBeside<Theatre>);
+        Assert.Matches("the same Show, Seat", Assert.Throws<StateFormatException>(old.StartBeside<Theatre>).Message);
     }
 
     [Fact]
@@ -167,23 +174,18 @@ public sealed partial class TypedQueryTests
     }
 
     [Fact]
-    public void Only_new_features_get_the_second_format()
+    public void A_count_conflicts_only_with_its_table_also_without_an_index()
     {
-        var (old, range) = (new OldTheatre(), Act.On<OldTheatre>(s => s.Tickets.WithPrefix("a").Count));
-        Assert.Equal(RowStore.IndexFormat, FormatOf(range));
-        Assert.Equal(RowStore.FirstFormat, FormatOf(new Sell("a", "ann")));
+        Transaction[] readers = [Prepare(s => s.Tickets.Count), Prepare(s => s.Archive.Count)];
 
-        byte FormatOf(ICommand<OldTheatre> command)
-        {
-            var builder = new TransactionBuilder(old, old.Rows, 1, 0);
-            builder.TryAdd(new StoredCommand<OldTheatre>(old.Json, command, null), out _);
-            Assert.True(builder.Transaction.Revision is not null || builder.Transaction.Spans.Count > 0);
-            return builder.Transaction.ToBytes()[0];
-        }
+        Assert.True(Commit(Prepare(s => s.Archive["a"] = new("ann"))));
+
+        Assert.False(_machine.Rows.HasIndexes);
+        Assert.Equal([true, false], readers.Select(Commit));
     }
 
     [Fact]
-    public void A_replica_from_a_snapshot_has_the_indexes_and_the_release_refuses_that_snapshot()
+    public void A_replica_from_a_snapshot_has_the_indexes()
     {
         IStateMachine machine = _machine;
         Assert.Equal(RowStore.FirstFormat, machine.FormatVersion);
@@ -203,7 +205,7 @@ public sealed partial class TypedQueryTests
     {
         _theatre.Run(s => Enumerable.Range(0, 300).Count(i => s.Tickets.TryAdd($"{i}", new("ann", Until: Noon))));
         _theatre.Run(s => s.Tickets["sold"] = new("bob"));
-        _theatre.StartBeside<OldTheatre>().Run(s => s.Tickets["1"] = new("amy"));
+        _old.Run(s => s.Tickets["1"] = new("amy"));
         _theatre.Expire(Noon);
         Assert.Equal(301, _theatre.State.Tickets.Count);
         _theatre.Expire(Noon.AddTicks(1));
@@ -233,7 +235,7 @@ public sealed partial class TypedQueryTests
     public void A_wrong_index_is_refused_at_the_start()
     {
         Assert.Contains("expire at once", Assert.Throws<StateFormatException>(() => new TestState<Early>()).Message);
-        Assert.Contains("Double cannot", Assert.Throws<StateFormatException>(() => new TestState<Derived>()).Message);
+        Assert.Contains("Wrong.Double", Assert.Throws<StateFormatException>(() => new TestState<Derived>()).Message);
     }
 
     [Fact]
@@ -251,7 +253,8 @@ public sealed partial class TypedQueryTests
 
         Subscription<Ticket> Subscribe()
         {
-            var subscription = new Subscription<Ticket>(_machine.Json, tickets, _machine.ChangeLog.Follow(0));
+            var position = _machine.ChangeLog.Follow(_machine.Rows.Revision);
+            var subscription = new Subscription<Ticket>(_machine.Json, tickets, position);
             Assert.Empty(subscription.Next(_machine.Rows)!);
             return subscription;
         }
@@ -274,9 +277,9 @@ public sealed partial class TypedQueryTests
     private Transaction Prepare(params Func<Theatre, object?>[] commands) =>
         Prepare(_machine, [.. commands.Select(each => new StoredCommand<Theatre>(_machine.Json, Act.On(each), null))]);
 
-    private Transaction Prepare(IWork work, TypedStateMachine? version = null) => Prepare(version ?? _machine, [work]);
+    private Transaction Prepare(IWork work, ContractState? version = null) => Prepare(version ?? _machine, [work]);
 
-    private Transaction Prepare(TypedStateMachine version, IWork[] all)
+    private Transaction Prepare(ContractState version, IWork[] all)
     {
         var builder = new TransactionBuilder(version, _machine.Rows, 1, 0);
         Assert.All(all, work => Assert.Null(builder.TryAdd(work, out var attempt) ? attempt.Error : work));
@@ -286,7 +289,7 @@ public sealed partial class TypedQueryTests
     private bool Commit(Transaction next) =>
         TransactionOutcome.IsCommitted(((IStateMachine)_machine).Apply(new Slot(1), next.ToBytes(), true)!);
 
-    internal class Plain<T>() : TypedStateMachine(QueryJson.Default)
+    internal class Plain<T>() : ContractState(QueryJson.Default)
         where T : notnull
     {
         public Table<T> All => Table<T>("rows");
@@ -307,14 +310,15 @@ public sealed partial class TypedQueryTests
         public TableIndex<Wrong> ByDouble => All.Index(nameof(Wrong.Double));
     }
 
-    internal sealed record Bare;
+    internal sealed record Bare : OpenRecord;
 
-    internal sealed class WithStage
+    internal sealed record WithStage : OpenRecord
     {
+        [StoredDefault("open")]
         public string Stage { get; set; } = "open";
     }
 
-    internal sealed record Wrong(int Count, DateTimeOffset Until = default)
+    internal sealed record Wrong(int Count, [StoredDefault("2020-01-01T00:00:00Z")] DateTimeOffset Until)
     {
         public int Double => 2 * Count;
     }

@@ -53,9 +53,9 @@ public sealed class TypedRequestIdTests
         try
         {
             var shop = node.StateMachine<Shop>("shop");
-            var take = new Do(static state => state.Of<int>()["absent"]);
+            var take = new Do(static state => state.Numbers["absent"]);
             await Assert.ThrowsAsync<KeyNotFoundException>(() => shop.ExecuteAsync(take, "id"));
-            await shop.ExecuteAsync(new Do(static state => state.Of<int>()["absent"] = 1));
+            await shop.ExecuteAsync(new Do(static state => state.Numbers["absent"] = 1));
 
             await Assert.ThrowsAsync<KeyNotFoundException>(() => shop.ExecuteAsync(take, "id"));
         }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Contracts.Typed;
@@ -10,27 +9,20 @@ namespace Synod.Embedding.Tests;
 /// <summary>The rules of a typed state machine, on one replica without a node.</summary>
 public sealed class TypedRowTests
 {
-    private Shop _replica = new();
+    private Shop _replica = Admitted();
 
     public static TheoryData<string> Losses => [.. Mistakes.Keys];
 
     private static Dictionary<string, Action<Shop>> Mistakes { get; } = new()
     {
-        ["PrivateField._uses would not be stored"] = s => s.Of<PrivateField>()["a"] = new(),
-        ["NoSetter changes at $.Uses"] = s => s.Of<NoSetter>()["a"] = new() { Uses = { 1 } },
-        ["Item1 would not be stored"] = s => s.Of<(int, int)>()["a"] = (1, 2),
-        ["A Stack is read in reverse"] = s => s.Of<Stack<int>>()["a"] = new([1, 2]),
-        ["A SpecialItem would be read as a Item"] = s => s.Of<Item>()["a"] = new SpecialItem("pen", 5),
-        ["A NamedList would lose Name"] = s => s.Of<Cart>()["a"] = new(new NamedList("gifts")),
-        ["would be read as a JsonElement"] = s => s.Of<Anything>()["a"] = new(1),
-        ["The comparer"] = s => s.Of<Dictionary<string, int>>()["a"] = new(StringComparer.OrdinalIgnoreCase),
-        ["Add [JsonSerializable(typeof(Uri))] to ShopJson"] = s => s.Of<Uri>()["a"] = new("http://a"),
-        ["Double cannot be written"] = s => s.Of<double>()["a"] = double.NaN,
-        ["String cannot be written"] = s => s.Of<string>()["a"] = "\U0001F600"[..1],
-        ["Item cannot be written"] = s => s.Of<Item>()["a"] = new("\U0001F600"[1..] + "pen"),
-        ["half a surrogate pair"] = s => s.Of<Dictionary<string, int>>()["a"] = new() { ["\U0001F600"[..1]] = 1 },
-        ["the limit is 1048576"] = s => s.Of<string>()["a"] = new('x', 1 << 20),
-        ["must not be empty or begin with $"] = s => s.Of<int>("$answers")["a"] = 1,
+        ["A SpecialItem would be read as a Item"] = s => s.Items["a"] = new SpecialItem("pen", 5),
+        ["A NamedList would lose Name"] = s => s.Carts["a"] = new(new NamedList("gifts")),
+        ["The comparer"] = s => s.Maps["a"] = new(StringComparer.OrdinalIgnoreCase),
+        ["Double cannot be written"] = s => s.Ratio.Value = double.NaN,
+        ["String cannot be written"] = s => s.Texts["a"] = "\U0001F600"[..1],
+        ["Item cannot be written"] = s => s.Items["a"] = new("\U0001F600"[1..] + "pen"),
+        ["half a surrogate pair"] = s => s.Maps["a"] = new() { ["\U0001F600"[..1]] = 1 },
+        ["the limit is 1048576"] = s => s.Texts["a"] = new('x', 1 << 20),
     };
 
     private IStateMachine Machine => _replica;
@@ -47,7 +39,23 @@ public sealed class TypedRowTests
             Mistakes[message](state);
         }));
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
-        Assert.Empty(_replica.Rows.Tables);
+        Assert.Equal(0, _replica.Rows.Bytes);
+    }
+
+    [Fact]
+    public void A_type_that_JSON_would_lose_stops_the_start()
+    {
+        AssertRefused<Shelf<PrivateField>>("PrivateField._uses would not be stored");
+        AssertRefused<Shelf<NoSetter>>("NoSetter.Uses has no setter");
+        AssertRefused<Shelf<(int, int)>>("cannot be stored");
+        AssertRefused<Shelf<Stack<int>>>("A stack would be read in reverse");
+        AssertRefused<Shelf<Anything>>("A value of the type object");
+        AssertRefused<Shelf<Uri>>("Add [JsonSerializable(typeof(Uri))] to ShopJson");
+        AssertRefused<ShopWithReservedName>("must not be empty or begin with $");
+
+        static void AssertRefused<T>(string message)
+            where T : ContractState, new() => Assert.Contains(
+                message, Assert.Throws<StateFormatException>(StateShape.Of<T>).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -62,10 +70,10 @@ public sealed class TypedRowTests
     public void Text_with_surrogate_pairs_is_stored()
     {
         const string Text = "a\U0001F600\uFFFD\U0001F600";
-        Change(state => state.Of<Dictionary<string, int>>()[Text] = new() { [Text] = 1 });
-        Change(state => state.Of<Item>("items")["a"] = new(Text));
-        Assert.Equal(1, View.Of<Dictionary<string, int>>()[Text][Text]);
-        Assert.Equal(Text, View.Of<Item>("items")["a"].Name);
+        Change(state => state.Maps[Text] = new() { [Text] = 1 });
+        Change(state => state.Items["a"] = new(Text));
+        Assert.Equal(1, View.Maps[Text][Text]);
+        Assert.Equal(Text, View.Items["a"].Name);
     }
 
     [Fact]
@@ -80,67 +88,45 @@ public sealed class TypedRowTests
     [Fact]
     public void Changes_in_place_are_stored_unless_the_command_throws()
     {
-        Change(state => state.Of<Cart>()["a"] = new(["pen"], new(3)));
+        Change(state => state.Carts["a"] = new(["pen"], new(3)));
         Change(state =>
         {
-            state.Of<Cart>()["a"].Items.Add("ink");
+            state.Carts["a"].Items.Add("ink");
             state.Queue.Value.Add("a");
         });
         Assert.Throws<TimeoutException>(() => Change(state =>
         {
-            state.Of<Cart>()["a"].Items.Clear();
-            state.Of<Cart>().Remove("a");
+            state.Carts["a"].Items.Clear();
+            state.Carts.Remove("a");
             throw new TimeoutException();
         }));
-        Assert.Equal(["pen", "ink"], View.Of<Cart>()["a"].Items);
+        Assert.Equal(["pen", "ink"], View.Carts["a"].Items);
         Assert.Equal(["a"], View.Queue.Value);
     }
 
     [Fact]
     public void Answers_and_reads_cannot_change_the_state()
     {
-        var answer = (Cart)Run(state => state.Of<Cart>()["a"] = new(["pen"]))!;
+        var answer = (Cart)Run(state => state.Carts["a"] = new(["pen"]))!;
         answer.Items.Clear();
         var before = View;
-        before.Of<Cart>()["a"].Items.Clear();
+        before.Carts["a"].Items.Clear();
         Assert.Throws<InvalidOperationException>(() => before.Total.Value = 1);
-        var late = (IEnumerable<Cart>)Run(state => state.Of<Cart>().Values)!;
+        var late = (IEnumerable<Cart>)Run(state => state.Carts.Values)!;
         Assert.Throws<InvalidOperationException>(late.ToList);
-        Assert.Equal(["pen"], View.Of<Cart>()["a"].Items);
-        Change(state => state.Of<Cart>().Remove("a"));
-        Assert.Single(before.Of<Cart>());
-    }
-
-    [Fact]
-    public void Versions_of_an_application_lose_nothing_of_each_other()
-    {
-        static JsonNode AddOwner(JsonNode cart)
-        {
-            cart["Owner"] = "unknown";
-            return cart;
-        }
-        Change(state => state.Of<Cart>()["old"] = new(["pen"]));
-        Change(state => state.Of<CartWithOwner>()["careless"] = new([], null, "ann"));
-        Change(state => state.Of<CartWithOwner>("rows", AddOwner)["new"] = new([], null, "bob"));
-        Assert.Equal("unknown", View.Of<CartWithOwner>("rows", AddOwner)["old"].Owner);
-        Assert.Throws<StateFormatException>(() => View.Of<CartWithOwner>()["old"]);
-        Change(state => state.Of<Cart>()["careless"].Items.Add("ink"));
-        Assert.Equal("ann", View.Of<CartWithOwner>()["careless"].Owner);
-        Assert.Throws<StateFormatException>(() => Change(state => state.Of<Cart>()["new"] = new([])));
-        // A read inside a command does not convert the row, so the older instances can still use it.
-        Change(state => _ = state.Of<CartWithOwner>("rows", AddOwner)["old"]);
-        Assert.Equal(["pen"], View.Of<Cart>()["old"].Items);
+        Assert.Equal(["pen"], View.Carts["a"].Items);
+        Change(state => state.Carts.Remove("a"));
+        Assert.Single(before.Carts);
     }
 
     [Fact]
     public void A_command_conflicts_only_if_a_row_or_a_list_that_it_has_seen_changes()
     {
-        Change(state => state.Of<int>()["first"] = 1); // The first writers of a type also compete for its shape.
-        var other = Prepare(state => state.Of<int>()["b"] = 1);
-        var absent = Prepare(state => state.Of<int>().ContainsKey("a"));
-        var counted = Prepare(state => state.Total.Value = state.Of<int>().Count);
-        var failed = Prepare(state => state.Of<int>()["a"]);
-        Change(state => state.Of<int>()["a"] = 1);
+        var other = Prepare(state => state.Numbers["b"] = 1);
+        var absent = Prepare(state => state.Numbers.ContainsKey("a"));
+        var counted = Prepare(state => state.Total.Value = state.Numbers.Count);
+        var failed = Prepare(state => state.Numbers["a"]);
+        Change(state => state.Numbers["a"] = 1);
         Assert.Equal([false, false, false, true], new[] { absent, counted, failed, other }.Select(Commit));
     }
 
@@ -164,11 +150,11 @@ public sealed class TypedRowTests
     public void A_snapshot_has_the_rows_of_its_moment_in_ordinal_order()
     {
         string[] keys = ["", "B", "a", "ä", .. Enumerable.Range(100, 900).Select(static i => $"é{i}")];
-        Change(state => Array.ForEach([.. keys.Reverse()], key => state.Of<int>()[key] = key.Length));
+        Change(state => Array.ForEach([.. keys.Reverse()], key => state.Numbers[key] = key.Length));
         var sum = Machine.EffectSum;
-        Assert.True(Restore(() => Change(state => state.Of<int>()["a"] = 7)) > 10);
+        Assert.True(Restore(() => Change(state => state.Numbers["a"] = 7)) > 10);
         Assert.Equal(sum, Machine.EffectSum);
-        Assert.Equal(keys.Select(static key => KeyValuePair.Create(key, key.Length)), View.Of<int>());
+        Assert.Equal(keys.Select(static key => KeyValuePair.Create(key, key.Length)), View.Numbers);
     }
 
     [Fact]
@@ -176,7 +162,7 @@ public sealed class TypedRowTests
     {
         Change(state => state.Total.Value = 1);
         var sum = Machine.EffectSum;
-        _replica = new();
+        _replica = Admitted();
         Change(state => state.Total.Value = 2);
         Assert.NotEqual(sum, Machine.EffectSum);
     }
@@ -188,7 +174,7 @@ public sealed class TypedRowTests
         Row one = new("1"u8.ToArray(), 0), two = new("2"u8.ToArray(), 0);
         Assert.True(Commit(new(1, 0) { Writes = { (b, one), (a, one), (b, null), (a, two) } }));
         var sum = Machine.EffectSum;
-        _replica = new();
+        _replica = Admitted();
         Assert.True(Commit(new(1, 0) { Writes = { (a, two), (b, null) } }));
         Assert.Equal(sum, Machine.EffectSum);
     }
@@ -228,6 +214,13 @@ public sealed class TypedRowTests
         Assert.All(run.States, state => Assert.InRange(
             state.Stock["pen"] + (2 * state.Orders.Count),
             restocked, restocked + run.Unknown.OfType<Restock>().Count()));
+    }
+
+    private static Shop Admitted()
+    {
+        var shop = new Shop();
+        Acts.Admit(shop, shop, "1");
+        return shop;
     }
 
     private Transaction Prepare(Func<Shop, object?> apply, ulong writer = 1, uint conflicts = 0) =>

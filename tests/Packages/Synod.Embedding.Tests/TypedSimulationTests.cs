@@ -11,6 +11,9 @@ namespace Synod.Embedding.Tests;
 /// </summary>
 public sealed class TypedSimulationTests
 {
+    /// <summary>Its name is reserved, because an admission refuses a table that no property declares.</summary>
+    private const string Journal = "$journal";
+
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly string[] Voters = ["0", "1", "2"];
 
@@ -94,7 +97,7 @@ public sealed class TypedSimulationTests
             TransactionOutcome.IsCommitted);
         List<string> wrong = [.. run.Violations];
         List<List<Model>> steps = [[Model.Empty.WithComparers(StringComparer.Ordinal)]]; // By revision and command.
-        var journal = ((TypedStateMachine)run.States[0]).Rows.Of("journal").Between(null, null);
+        var journal = ((ContractState)run.States[0]).Rows.Of(Journal).Between(null, null);
         foreach (var (number, _) in journal.OrderBy(static entry => entry.Row.Stamp))
         {
             steps.Add([steps[^1][^1]]);
@@ -116,8 +119,12 @@ public sealed class TypedSimulationTests
 
     private byte[] Next(Random random, IStateMachine machine, Action<Transaction>? bug)
     {
-        var (replica, schema) = ((TypedStateMachine)machine, _versions.New.Schema);
+        var (replica, schema) = ((ContractState)machine, _versions.New.Schema);
         var (rows, now) = (replica.Rows, Start.AddMilliseconds(20 * _sent.Count));
+        if (!Admission.IsRecorded(schema.Tables, rows))
+        {
+            return Admit(rows);
+        }
         var missing = schema.Indexes.Where(index => !index.ExistsIn(rows)).ToList();
         var unique = missing.Find(static index => index.Definition.Kind == IndexKind.Unique);
         var builds = unique ?? (random.Next(4) == 0 ? missing.FirstOrDefault() : null);
@@ -135,7 +142,7 @@ public sealed class TypedSimulationTests
         for (var count = builds is null ? random.Next(1, 4) : 0; count > 0; count--)
         {
             var operation = CommandOf(random, isOld, now);
-            var command = new StoredCommand<TypedStateMachine>(_versions.New.Json, new Act(operation.Run), null);
+            var command = new StoredCommand<ContractState>(_versions.New.Json, new Act(operation.Run), null);
             builder.TryAdd(command, out var attempt);
             _sent[^1].Add((operation, attempt));
         }
@@ -143,9 +150,27 @@ public sealed class TypedSimulationTests
         {
             Observe(random, replica);
         }
-        builder.Transaction.Writes.Add((new("journal", $"{_sent.Count - 1}"), ShapeJson.RowOfNumber(0)));
         bug?.Invoke(builder.Transaction);
-        return builder.Transaction.ToBytes();
+        return WithNumber(builder.Transaction);
+    }
+
+    /// <summary>The first member starts the old version, and then the second one the new version.</summary>
+    private byte[] Admit(Rows rows)
+    {
+        var isOld = !Admission.IsRecorded(_versions.Old.Schema.Tables, rows);
+        var builder = new TransactionBuilder(isOld ? _versions.Old : _versions.New, rows, 1, 0);
+        var members = new UpkeepMembers(Voters[isOld ? 0 : 1], Voters, Voters, static _ => false);
+        var registration = new Registration(members, long.MaxValue);
+        builder.TryAdd(registration.Step, out _);
+        Assert.Null(registration.Refusal);
+        _sent.Add([]);
+        return WithNumber(builder.Transaction);
+    }
+
+    private byte[] WithNumber(Transaction transaction)
+    {
+        transaction.Writes.Add((new(Journal, $"{_sent.Count - 1}"), ShapeJson.RowOfNumber(0)));
+        return transaction.ToBytes();
     }
 
     /// <summary>The clock of the first voter is an hour ahead.</summary>
@@ -161,7 +186,7 @@ public sealed class TypedSimulationTests
         }
     }
 
-    private void Observe(Random random, TypedStateMachine replica)
+    private void Observe(Random random, ContractState replica)
     {
         var (rows, query) = (replica.Rows, QueryOf(random));
         var view = (Theatre)_versions.New.ViewOf(rows);
@@ -182,7 +207,7 @@ public sealed class TypedSimulationTests
     }
 
     private sealed record Operation(
-        Func<TypedStateMachine, object?> Run, Func<Model, (Model Model, object Answer)> Expect)
+        Func<ContractState, object?> Run, Func<Model, (Model Model, object Answer)> Expect)
     {
         public Func<Theatre, RowRange<Ticket>>? Range { get; private init; }
 

@@ -100,15 +100,15 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
     public async Task Only_the_caller_runs_a_command_so_random_values_and_exceptions_harm_no_replica()
     {
         var runs = 0;
-        var id = await ShopAt(0).ExecuteAsync(new Do(state => state.Of<string>()["id"] = $"{Guid.NewGuid()} {++runs}"));
+        var id = await ShopAt(0).ExecuteAsync(new Do(state => state.Texts["id"] = $"{Guid.NewGuid()} {++runs}"));
         await Assert.ThrowsAsync<KeyNotFoundException>(
             () => ShopAt(1).ExecuteAsync(
-                new Do(state => state.Of<string>()["id"] = state.Of<string>()[$"{++state.Total.Value}"])));
+                new Do(state => state.Texts["id"] = state.Texts[$"{++state.Total.Value}"])));
         await Assert.ThrowsAsync<InvalidOperationException>(() => ShopAt(1).ExecuteAsync(Counter.Add(1)));
         await _cluster.RestartAsync(0);
         for (var node = 0; node < 3; node++)
         {
-            Assert.Equal(((string)id!, 0L), await ShopAt(node).ReadAsync(s => (s.Of<string>()["id"], s.Total.Value)));
+            Assert.Equal(((string)id!, 0L), await ShopAt(node).ReadAsync(s => (s.Texts["id"], s.Total.Value)));
         }
         Assert.Equal(1, runs);
     }
@@ -118,8 +118,8 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
     public async Task Commands_that_exceed_one_transaction_together_are_all_applied()
     {
         await Task.WhenAll(Enumerable.Range(0, 8).Select(
-            i => ShopAt(0).ExecuteAsync(new Do(state => state.Of<string>()[$"{i}"] = new string('x', 600_000)))));
-        Assert.Equal(8, await ShopAt(1).ReadAsync(state => state.Of<string>().Count));
+            i => ShopAt(0).ExecuteAsync(new Do(state => state.Texts[$"{i}"] = new string('x', 600_000)))));
+        Assert.Equal(8, await ShopAt(1).ReadAsync(state => state.Texts.Count));
     }
 
     [Fact]

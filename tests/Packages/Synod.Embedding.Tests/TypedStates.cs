@@ -1,24 +1,43 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;
 
 /// <summary>A state for which a test writes the command as a function.</summary>
-internal sealed class Shop() : TypedStateMachine(ShopJson.Default)
+internal sealed class Shop() : ContractState(ShopJson.Default)
 {
     public Cell<long> Total => Cell("total", 0L);
 
     public Cell<List<string>> Queue => Cell<List<string>>("queue", []);
 
-    public Table<T> Of<T>(string name = "rows", params Func<JsonNode, JsonNode>[] upgrades)
-        where T : notnull => Table<T>(name, upgrades);
+    public Table<string> Texts => Table<string>("texts");
+
+    public Table<int> Numbers => Table<int>("numbers");
+
+    public Table<Cart> Carts => Table<Cart>("carts");
+
+    public Table<Item> Items => Table<Item>("items");
+
+    public Table<Dictionary<string, int>> Maps => Table<Dictionary<string, int>>("maps");
+
+    public Cell<double> Ratio => Cell("ratio", 0.0);
 }
 
-internal sealed class ShopWithField() : TypedStateMachine(ShopJson.Default)
+internal sealed class ShopWithField() : ContractState(ShopJson.Default)
 {
     public int Sold { get; set; }
+}
+
+internal sealed class Shelf<T>() : ContractState(ShopJson.Default)
+    where T : notnull
+{
+    public Table<T> All => Table<T>("rows");
+}
+
+internal sealed class ShopWithReservedName() : ContractState(ShopJson.Default)
+{
+    public Table<int> Answers => Table<int>("$answers");
 }
 
 internal sealed record Do([property: JsonConverter(typeof(Functions))] Func<Shop, object?> Function)
@@ -72,8 +91,6 @@ internal sealed record CountLazily : ICommand<Shop, IEnumerable<long>>
 
 internal sealed record Cart(List<string> Items, Place? Place = null);
 
-internal sealed record CartWithOwner(List<string> Items, Place? Place, string Owner);
-
 internal record struct Place(int Shelf);
 
 internal sealed record SpecialItem(string Name, int Discount) : Item(Name);
@@ -100,7 +117,6 @@ internal sealed class NoSetter
 [JsonSerializable(typeof(CountLazily))]
 [JsonSerializable(typeof(IEnumerable<long>))]
 [JsonSerializable(typeof(Cart))]
-[JsonSerializable(typeof(CartWithOwner))]
 [JsonSerializable(typeof(Item))]
 [JsonSerializable(typeof(Anything))]
 [JsonSerializable(typeof(PrivateField))]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Synod.Objects.Client.Records;
 
 namespace Synod.Objects.Client.Tests;
@@ -170,10 +171,28 @@ public sealed class ChangedClassTests
     {
         await WriteAsync<Order<Amount[]>>(static order => order.Value = [new(10, 1), new(20, 2)]);
 
-        await WriteAsync<Order<CalculatedAmount[]>>(static order => order.Value = [order.Value![1] with { Net = 21 }]);
+        var refusal = await Assert.ThrowsAsync<ObjectStoreException>(() => WriteAsync<Order<CalculatedAmount[]>>(
+            static order => order.Value = [order.Value![1] with { Net = 21 }]));
+
+        Assert.Matches(@"CalculatedAmount.Gross.*setter.*\[JsonIgnore\]", refusal.Message);
+        Assert.Equal(new Amount[] { new(10, 1), new(20, 2) }, await ReadAsync<Amount[]>());
+        await WriteAsync<Order<IgnoringAmount[]>>(static order => order.Value = [order.Value![1] with { Net = 21 }]);
+        Assert.Equal(new(21), Assert.Single((await ReadAsync<IgnoringAmount[]>())!));
+    }
+
+    [Fact]
+    public async Task An_uncertain_mark_of_format_8_is_skipped_and_kept_until_its_property_is_ignored()
+    {
+        const string Marked = """[{"Net":21,"Gross":["$uncertain",[1,2]]}]""";
+        await WriteAsync<Order<JsonElement>>(static order => order.Value = JsonElement.Parse(Marked));
+
+        await WriteAsync<Order<CalculatedAmount[]>>(static order => order.Count++);
 
         Assert.Equal(new(21), Assert.Single((await ReadAsync<CalculatedAmount[]>())!));
+        Assert.Equal(Marked, (await ReadAsync<JsonElement>()).GetRawText());
         await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<Amount[]>);
+        await WriteAsync<Order<IgnoringAmount[]>>(static order => order.Count++);
+        Assert.Equal("""[{"Net":21}]""", (await ReadAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
@@ -228,17 +247,6 @@ public sealed class ChangedClassTests
             () => WriteAsync<Order<CalculatedLinks>>(static order => order.Count++));
     }
 
-    [Fact]
-    public async Task A_struct_may_choose_a_reference_by_the_clock()
-    {
-        await WriteAsync<Order<Shifts>>(static order => order.Value = new(new(new Order()), new(new Order())));
-        Shifts.IsNight = true;
-
-        await WriteAsync<Order<Shifts>>(static order => order.Value = order.Value with { Day = null });
-
-        Assert.Null((await ReadAsync<Shifts>()).Day);
-    }
-
     private Task WriteAsync<TRoot>(Action<TRoot> change)
         where TRoot : class, new() => _database.Open<TRoot>().WriteAsync(root =>
         {
@@ -262,18 +270,17 @@ public sealed class ChangedClassTests
         public decimal Gross => Net * 1.19m;
     }
 
+    private readonly record struct IgnoringAmount(decimal Net)
+    {
+        [JsonIgnore]
+        public decimal Gross => Net * 1.19m;
+    }
+
     private readonly record struct Deadline(int Day)
     {
         public static int Today { get; set; }
 
         public bool IsOverdue => Day < Today;
-    }
-
-    private readonly record struct Shifts(Ref<Order>? Day, Ref<Order>? Night)
-    {
-        public static bool IsNight { get; set; }
-
-        public Ref<Order>? Current => IsNight ? Night : Day;
     }
 
     private readonly record struct Links(Ref<Order>? First, Ref<Order>? Last);

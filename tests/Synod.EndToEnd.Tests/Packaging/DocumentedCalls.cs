@@ -7,7 +7,7 @@ internal static class DocumentedCalls
 {
     /// <summary>What its route answers.</summary>
     public const string Expected =
-        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid, expired 0, "
+        "keys 2 2, lock, b leads, member m, cached, secret, n1, restored 2, client, 1 EUR Paid, "
         + "counted 5, field refused, comparer refused";
 
     public const string Source = """
@@ -117,18 +117,25 @@ internal static class DocumentedCalls
 
             private static async Task<string> ChangeTypesAsync()
             {
+                var isNewer = false;
                 await using var cluster = await SynodTestCluster.StartAsync(3, options =>
                 {
                     options.RequestTimeout = TimeSpan.FromMinutes(1);
-                    options.AddStateMachine<Orders>("orders");
+                    if (isNewer)
+                    {
+                        options.AddStateMachine<NewerOrders>("orders");
+                    }
+                    else
+                    {
+                        options.AddStateMachine<Orders>("orders");
+                    }
                 });
                 await cluster.Nodes[0].StateMachine<Orders>("orders").ExecuteAsync(new Pay(), "id");
-                Offer.IsOver = true;
+                isNewer = true;
                 await cluster.StopAsync(0);
                 await cluster.RestartAsync(0);
-                return await cluster.Nodes[0].StateMachine<Orders>("orders").ReadAsync(
-                    state => $"{state.Total.Value} {state.Newer["a"].Currency} {state.Newer["a"].Status}, "
-                        + $"{state.Offers["a"].Status} {state.Offers["a"].Price}");
+                return await cluster.Nodes[0].StateMachine<NewerOrders>("orders").ReadAsync(
+                    state => $"{state.Total.Value} {state.All["a"].Currency} {state.All["a"].Status}");
             }
         }
 
@@ -146,26 +153,24 @@ internal static class DocumentedCalls
 
         internal enum Status { New, Paid }
 
-        internal sealed record Order(Status Status);
+        internal sealed record Order(Status Status) : OpenRecord;
 
-        internal sealed record NewerOrder(Status Status)
+        internal sealed record NewerOrder(Status Status) : OpenRecord
         {
+            [StoredDefault("EUR")]
             public string Currency { get; init; } = "EUR";
         }
 
-        internal sealed class Offer
-        {
-            public static bool IsOver { get; set; }
-            public string Status { get => IsOver ? "expired" : field; set; } = "open";
-            public int Price { get => IsOver ? 0 : field; set; } = 5;
-        }
-
-        internal sealed class Orders() : TypedStateMachine(OrdersJson.Default)
+        internal sealed class Orders() : ContractState(OrdersJson.Default)
         {
             public Cell<long> Total => Cell("total", 0L);
-            public Table<Offer> Offers => Table<Offer>("offers");
-            public Table<Order> Older => Table<Order>("orders");
-            public Table<NewerOrder> Newer => Table<NewerOrder>("orders", order => order);
+            public Table<Order> All => Table<Order>("orders");
+        }
+
+        internal sealed class NewerOrders() : ContractState(OrdersJson.Default)
+        {
+            public Cell<long> Total => Cell("total", 0L);
+            public Table<NewerOrder> All => Table<NewerOrder>("orders");
         }
 
         internal sealed record Pay : ICommand<Orders, Order>
@@ -173,8 +178,7 @@ internal static class DocumentedCalls
             public Order Apply(Orders state)
             {
                 state.Total.Value++;
-                state.Offers["a"] = new();
-                return state.Older["a"] = new(Status.Paid);
+                return state.All["a"] = new(Status.Paid);
             }
         }
 
@@ -208,7 +212,6 @@ internal static class DocumentedCalls
         [JsonSerializable(typeof(Meter)), JsonSerializable(typeof(Measure))]
         [JsonSerializable(typeof(HashSet<string>)), JsonSerializable(typeof(Tag))]
         [JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Order)), JsonSerializable(typeof(NewerOrder))]
-        [JsonSerializable(typeof(Offer))]
         internal sealed partial class OrdersJson : JsonSerializerContext;
         """;
 }

@@ -9,9 +9,10 @@ internal enum Stage
     Paid,
 }
 
-internal sealed record Item(string Text, int Count = 1);
+internal sealed record Item(string Text, int Count = 1) : OpenRecord;
 
-internal sealed record Bill(string Code, long Total, Stage Stage, List<Item> Items, DateTimeOffset? Due = null);
+internal sealed record Bill(string Code, long Total, Stage Stage, List<Item> Items, DateTimeOffset? Due = null)
+    : OpenRecord;
 
 internal readonly record struct PayerId(long Value);
 
@@ -19,13 +20,11 @@ internal sealed record Payer(PayerId Parent);
 
 internal sealed record Price(int Net, string? Note)
 {
-    public decimal Fee { get; set => field = Math.Round(value); }
-
     public int Gross => Net * 119 / 100;
 }
 
 /// <summary>The first version of an application. Its totals are cents.</summary>
-internal sealed class Billing() : TypedStateMachine(BillingJson.Default)
+internal sealed class Billing() : ContractState(BillingJson.Default)
 {
     public Table<Bill> Bills => Table<Bill>("bills");
 
@@ -54,13 +53,14 @@ internal sealed record Transfer(string From, string To) : ICommand<Billing, long
     }
 }
 
-internal sealed record NextItem(string Text, int Count = 1, int Tax = 0);
+internal sealed record NextItem(string Text, int Count = 1, int Tax = 0) : OpenRecord;
 
 internal sealed record NextBill(
-    string Code, decimal Total, Stage Stage, List<NextItem> Items, DateTimeOffset? Due = null, string Note = "none");
+    string Code, decimal Total, Stage Stage, List<NextItem> Items, DateTimeOffset? Due = null, string Note = "none")
+    : OpenRecord;
 
 /// <summary>The second version has further properties, and its totals are euros.</summary>
-internal sealed class NextBilling() : TypedStateMachine(BillingJson.Default)
+internal sealed class NextBilling() : ContractState(BillingJson.Default)
 {
     public Table<NextBill> Bills => Table<NextBill>("bills", RowUpgrade.TwoWay(
         upgrade: static bill =>
@@ -73,9 +73,6 @@ internal sealed class NextBilling() : TypedStateMachine(BillingJson.Default)
             bill["Total"] = (long)((decimal)bill["Total"]! * 100);
             return bill;
         }));
-
-    /// <summary>It cannot read a large account.</summary>
-    public Table<int> Accounts => Table<int>("accounts");
 }
 
 [JsonSerializable(typeof(Bill)), JsonSerializable(typeof(NextBill)), JsonSerializable(typeof(Transfer))]

@@ -1,8 +1,9 @@
+using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
 
 namespace Synod.Server.Tests.RowTools;
 
-public sealed class ContractRowTests : RowsTest
+public sealed partial class ContractRowTests : RowsTest
 {
     private const string People = "billing/people";
     private const string Ann = """{"Home":{"City":"Ulm","Floor":4},"Since":"2030-01-31 12:00:00+00","Stage":"Paid"}""";
@@ -64,18 +65,60 @@ public sealed class ContractRowTests : RowsTest
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_unit_test_finds_a_row_that_a_version_without_the_contract_cannot_read()
+    public async Task A_row_that_stops_the_move_is_repaired_without_the_old_program()
     {
-        await StartAsync<Billing>();
+        const string Marked = "bills/bills", Mark = """["$uncertain",[7]]""";
+        DirectoryArchive.Unpack(Release.PathOf("format-8-marks.tar.br"), PathOf(""));
+        var node = await StartAsync(options =>
+        {
+            options.AddStateMachine<Counter>("counter").AddStateMachine<Invoices>("bills");
+            options.RestoreFrom = PathOf("all.backup");
+        });
+        var invoices = node.StateMachine<Invoices>("bills");
         await RequireLoginsAsync();
-        await RowsAsync("put", "billing/accounts", "large", "9000000000");
-        await RunAsync(0, "backup", PathOf("backup"));
+        await UntilAsync(() => invoices.Problem is not null);
+        Assert.Matches(@"bills\[bill 7\].*Lines\[\].Count.*synod rows put", invoices.Problem);
 
-        Assert.Single(TestState.Open<Billing>(PathOf("backup"), "billing").State.Accounts);
-        var refusal = Assert.Throws<StateFormatException>(
-            () => TestState.Open<NextBilling>(PathOf("backup"), "billing"));
-        Assert.Contains("accounts[large]", refusal.Message, StringComparison.Ordinal);
+        var (value, etag) = await GetAsync("bill 7", Marked);
+        Assert.Contains(Mark, value, StringComparison.Ordinal);
+        await RefusedAsync("pass its etag", "put", Marked, "bill 7", value);
+        await RefusedAsync("not admitted", "put", Marked, "new", value);
+        await RowsAsync("put", Marked, "bill 7", With(value, Mark, "7"), "--etag", etag);
+        await UntilAsync(() => invoices.Problem is null);
+
+        Assert.Equal(
+            Enumerable.Range(1, 40),
+            await invoices.ReadAsync(static state => state.All.Values.Select(bill => bill.Lines[0].Count).Order()));
     }
 
     private static string With(string text, string from, string to) => text.Replace(from, to, StringComparison.Ordinal);
+
+    private static async Task UntilAsync(Func<bool> condition)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!condition())
+        {
+            await Task.Delay(20, patience.Token);
+        }
+    }
+
+    private enum InvoiceStage { Open, Paid, Cancelled }
+
+    private sealed record InvoiceLine(string Item, int Count) : OpenRecord;
+
+    private sealed record Invoice(
+        decimal Amount, InvoiceStage Stage, DateTimeOffset Due, List<InvoiceLine> Lines, string? Note) : OpenRecord;
+
+    /// <summary>The state of the archive. It stores the count that its last version has calculated.</summary>
+    private sealed class Invoices() : ContractState(InvoiceJson.Default)
+    {
+        public Table<Invoice> All => Table<Invoice>("bills");
+
+        public Table<InvoiceStage> Stages => Table<InvoiceStage>("stages");
+
+        public Cell<decimal> Sum => Cell("sum", 0m);
+    }
+
+    [JsonSerializable(typeof(Invoice))]
+    private sealed partial class InvoiceJson : JsonSerializerContext;
 }

@@ -45,10 +45,11 @@ public sealed class RowEditTests : RowsTest
         await RequireLoginsAsync();
         (string Right, string Wrong, string Reason)[] mistakes =
         [
-            ("Due", "Deu", "'Deu'"), ("Count", "count", "'count'"), (",\"Due\":null", "", "$.Due is missing"),
-            (",\"Count\":2", "", "$.Items[0].Count is missing"), ("\"A\"", "null", "'Code'"),
-            ("100", "1.5", "$.Total"), ("\"Stage\":0", "\"Stage\":7", "no member of Stage"),
-            ("null", "\"2030-01-01T00:00:00\"", "$.Due would be stored as"),
+            ("Due", "Deu", "$.Due is missing"), ("\"Due\"", "\"Tip\":1,\"Due\"", "'Tip'"),
+            ("Count", "count", "Count is missing"), (",\"Due\":null", "", "$.Due is missing"),
+            (",\"Count\":2", "", "$.Items[0].Count is missing"), ("\"A\"", "null", "Code cannot be null"),
+            ("100", "1.5", "$.Total"), ("\"Stage\":0", "\"Stage\":7", "Stage cannot be 7"),
+            ("null", "\"2030-01-01T00:00:00\"", "Write a time such as"),
             ("\"Stage\":0", "\"Stage\":\"Piad\"", "$.Stage cannot be \"Piad\". Write one of these: 0 for Open, 1 for"),
             ("\"Count\":2", "\"Count\":\"2\"", "$.Items[0].Count cannot be \"2\". Write a whole number"),
             ("null", "\"tomorrow\"", "Write a time such as"),
@@ -164,9 +165,12 @@ public sealed class RowEditTests : RowsTest
         int[] ports = [TestPorts.Take(), TestPorts.Take()];
         var starting = StartAsync<Billing>(options => Join(options, "old"));
         var old = Endpoint;
-        await Task.WhenAll(starting, StartAsync<NextBilling>(options => Join(options, "next")));
-        var next = Endpoint;
+        var replaced = await StartAsync<Billing>(options => Join(options, "next"));
+        await (await starting).StateMachine<Billing>("billing").ReadAsync(static state => state.Bills.Count);
         await RequireLoginsAsync();
+        await replaced.DisposeAsync();
+        await StartAsync<NextBilling>(options => Join(options, "next"));
+        var next = Endpoint;
         await RowsAsync("put", Bills, "a", Next);
         await RefusedAsync("downgrade", "put", Bills, "b", Next.Replace("1.5", "1.555", StringComparison.Ordinal));
         var inEuros = await GetAsync("a");
@@ -174,21 +178,19 @@ public sealed class RowEditTests : RowsTest
         Endpoint = old;
         var (value, etag) = await GetAsync("a");
         await RefusedAsync("another version", "put", Bills, "a", BillOf("A", 2), "--etag", inEuros.Etag);
-        var withoutTea = value.Replace("""{"Text":"tea","Count":2},""", "", StringComparison.Ordinal);
-        await RefusedAsync("Tax", "put", Bills, "a", withoutTea, "--etag", etag);
-        await RowsAsync("put", Bills, "a", value.Replace("150", "250", StringComparison.Ordinal), "--etag", etag);
-        await RowsAsync("put", "billing/accounts", "large", "9000000000");
+        var withoutTax = value.Replace(",\"Tax\":19", "", StringComparison.Ordinal);
+        await RefusedAsync("Tax is missing", "put", Bills, "a", withoutTax, "--etag", etag);
+        var withoutNote = value.Replace(",\"Note\":\"urgent\"", "", StringComparison.Ordinal);
+        Assert.NotEqual(value, withoutNote);
+        await RowsAsync("put", Bills, "a", withoutNote.Replace("150", "250", StringComparison.Ordinal), "--etag", etag);
 
         Endpoint = next;
         Assert.Equal(inEuros.Value.Replace("1.5", "2.5", StringComparison.Ordinal), (await GetAsync("a")).Value);
-        var unreadable = Parse(await RowsAsync("get", "billing/accounts", "large")).Single();
-        Assert.Contains("Int32 cannot be read", (string)unreadable["problem"]!, StringComparison.Ordinal);
-        await RowsAsync("put", "billing/accounts", "large", "9", "--etag", (string)unreadable["etag"]!);
-        Assert.Equal("9", (await GetAsync("large", "billing/accounts")).Value);
 
         void Join(SynodNodeOptions options, string name)
         {
             options.Name = name;
+            options.DataDirectory = PathOf(name);
             options.Members["old"] = $"http://127.0.0.1:{ports[0]}";
             options.Members["next"] = $"http://127.0.0.1:{ports[1]}";
         }

@@ -115,8 +115,7 @@ public sealed class RowTransferTests : RowsTest
         await StartAsync<Billing>();
         await RequireLoginsAsync();
 
-        await RefusedAsync("Fee", "import", Exported("""[{"Net":100,"Note":null,"Fee":1.2}]"""));
-        await RefusedAsync("$[0].Gross", "import", Exported("""[{"Net":100,"Gross":107}]"""));
+        await RefusedAsync("$[].Gross", "import", Exported("""[{"Net":100,"Gross":107}]"""));
         await RowsAsync("import", Exported("""[{"Net":100,"Gross":119},{"Net":200}]"""));
 
         string Exported(string prices) => FileOf(LineOf("a", prices + ",\"format\":0", "prices"));
@@ -145,13 +144,14 @@ public sealed class RowTransferTests : RowsTest
         await RefusedAsync("has no rows", "import", FileOf(""));
         await RefusedAsync("line 2", "import", FileOf(line, line[..^1]));
         await RefusedAsync("line 1", "import", FileOf(LineOf("a", BillOf("\\ud800"))));
-        await File.WriteAllTextAsync(PathOf("rows"), line, Encoding.Latin1);
-        await RefusedAsync("not UTF-8", "import", PathOf("rows"));
-        foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode })
+        foreach (var encoding in new[] { Encoding.Latin1, Encoding.Unicode, Encoding.BigEndianUnicode })
         {
-            await File.WriteAllTextAsync(PathOf("rows"), $"\r\n{line}\r\n", encoding);
-            await RowsAsync("import", PathOf("rows"));
+            await File.WriteAllTextAsync(PathOf("rows"), line, encoding);
+            await RefusedAsync("not UTF-8", "import", PathOf("rows"));
         }
+
+        await File.WriteAllTextAsync(PathOf("rows"), $"\r\n{line}\r\n", Encoding.UTF8); // With a byte order mark.
+        await RowsAsync("import", PathOf("rows"));
         Assert.Equal("ü", $"{Parse(await RowsAsync("export", "-")).Single()["key"]}");
     }
 }

@@ -50,8 +50,14 @@ public abstract class RowsTest : IAsyncLifetime
         return path;
     }
 
-    protected async Task<SynodNode> StartAsync<T>(Action<SynodNodeOptions>? change = null)
-        where T : TypedStateMachine, new()
+    protected Task<SynodNode> StartAsync<T>(Action<SynodNodeOptions>? change = null)
+        where T : ContractState, new() => StartAsync(options =>
+        {
+            options.AddStateMachine<T>("billing");
+            change?.Invoke(options);
+        });
+
+    protected async Task<SynodNode> StartAsync(Action<SynodNodeOptions> change)
     {
         Endpoint = $"http://127.0.0.1:{TestPorts.Take()}";
         var options = new SynodNodeOptions
@@ -61,8 +67,8 @@ public abstract class RowsTest : IAsyncLifetime
             AllowDataAccess = true,
             AllowRowEdits = true,
             RequestTimeout = TimeSpan.FromMinutes(1),
-        }.AddStateMachine<T>("billing");
-        change?.Invoke(options);
+        };
+        change(options);
         var node = await SynodNode.StartAsync(options, Log);
         lock (_nodes)
         {

@@ -48,13 +48,13 @@ public static class StateMachineSimulation
         return Run(seed, create, (random, _) => command(random), static _ => true);
     }
 
-    /// <summary>Runs a cluster of a <see cref="TypedStateMachine"/> to its end.</summary>
+    /// <summary>Runs a cluster of a <see cref="ContractState"/> to its end.</summary>
     /// <typeparam name="T">The state machine.</typeparam>
     /// <param name="seed">Decides everything that happens.</param>
     /// <param name="command">Makes a command from a random number that is not negative.</param>
     /// <exception cref="StateFormatException">A command or a value does not survive JSON.</exception>
     public static TypedStateMachineRun<T> Run<T>(ulong seed, Func<int, ICommand<T>> command)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         ArgumentNullException.ThrowIfNull(command);
         _ = new T().Schema; // A mistake in the class is an exception here, and not a fault of each node.
@@ -69,7 +69,7 @@ public static class StateMachineSimulation
         {
             var state = (T)replica;
             var builder = new TransactionBuilder(state, state.Rows, writer: random, conflicts: 0);
-            if (state.Json.HasContract && state.Rows.Revision == 0)
+            if (state.Rows.Revision == 0)
             {
                 builder.TryAdd(Upkeep.Register(new("1", ["1"], ["1"], static _ => false), long.MaxValue), out _);
                 return builder.Transaction.ToBytes();

@@ -42,7 +42,7 @@ internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<Sh
         var (prefix, first) = (query["prefix"].ToString(), query["from"].ToString());
         var tables =
             from each in groups
-            let machine = each.Value.State.Machine as TypedStateMachine
+            let machine = each.Value.State.Machine as ContractState
             let rows = machine?.Rows ?? Contracts.Typed.Rows.Empty
             from table in rows.Tables
             where new RowKey(table.Key, "").IsOfApplication

@@ -27,7 +27,7 @@ internal sealed class StoreSizes(HostedNode node)
         all.AddRange(node.Groups.OrderBy(static group => group.Value.State.Group).Select(group =>
             group.Value.State.Machine switch
             {
-                TypedStateMachine { Rows: var rows } => new StoreSize(
+                ContractState { Rows: var rows } => new StoreSize(
                     group.Key, "tables", rows.Bytes,
                     rows.Tables.Where(static table => new RowKey(table.Key, "").IsOfApplication)
                         .Sum(static table => (long)table.Value.Rows.Count)),

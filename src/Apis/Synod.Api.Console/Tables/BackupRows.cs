@@ -18,11 +18,11 @@ internal static class BackupRows
     ];
 
     /// <inheritdoc cref="Read"/>
-    public static OrderedDictionary<string, TypedStateMachine> ReadReplicas(
-        Stream file, Func<string, TypedStateMachine> create, Action<BackupProgress> progress,
+    public static OrderedDictionary<string, ContractState> ReadReplicas(
+        Stream file, Func<string, ContractState> create, Action<BackupProgress> progress,
         CancellationToken cancellation)
     {
-        OrderedDictionary<string, TypedStateMachine> replicas = [];
+        OrderedDictionary<string, ContractState> replicas = [];
         var archive = new ArchiveReader(file, progress, cancellation);
         archive.ReadAll(store =>
         {
@@ -35,7 +35,7 @@ internal static class BackupRows
     }
 
     /// <summary>Null for another kind of state machine. Only the beginning of its snapshot shows the kind.</summary>
-    private static TypedStateMachine? TryReadState(ArchiveReader archive, IStateMachine empty)
+    private static ContractState? TryReadState(ArchiveReader archive, IStateMachine empty)
     {
         var format = LogPart.ReadLabel(archive, skipped: 0).FormatVersion;
         var first = new ByteWriter();
@@ -48,6 +48,6 @@ internal static class BackupRows
         var builder = empty.BuildFromSnapshot(format)
             ?? throw new BackupException($"its rows have format {format}, which needs a newer version of Synod");
         archive.Require(builder.Take(first.Memory) is null);
-        return (TypedStateMachine)LogPart.Build(archive, builder)!;
+        return (ContractState)LogPart.Build(archive, builder)!;
     }
 }

@@ -9,7 +9,7 @@ namespace Synod.Api.Console.Tables;
 /// <param name="state">The name of the state machine.</param>
 /// <param name="rows">Its rows.</param>
 /// <param name="machine">The version that reads them. For a backup, it has no types.</param>
-internal sealed class StoredRows(string state, Rows rows, TypedStateMachine machine)
+internal sealed class StoredRows(string state, Rows rows, ContractState machine)
 {
     public string State => state;
 

@@ -1,7 +1,7 @@
 namespace Synod.Contracts.Typed;
 
 /// <summary>
-/// A value of a <see cref="TypedStateMachine"/> cannot be stored or read without loss. Nothing was changed. The
+/// A value of a <see cref="ContractState"/> cannot be stored or read without loss. Nothing was changed. The
 /// message names the type and the remedy.
 /// </summary>
 /// <param name="message">The reason.</param>

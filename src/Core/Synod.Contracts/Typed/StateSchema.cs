@@ -10,26 +10,21 @@ internal sealed class StateSchema
         DynamicallyAccessedMemberTypes.AllFields | DynamicallyAccessedMemberTypes.AllProperties;
 
     /// <param name="view">A state without rows.</param>
-    /// <exception cref="StateFormatException">An index or a rename has a mistake.</exception>
-    public StateSchema(TypedStateMachine view)
+    /// <exception cref="StateFormatException">A declaration has a mistake.</exception>
+    public StateSchema(ContractState view)
     {
-        var declared = PropertiesOf(view.GetType()).Select(property => TryGet(property, view))
+        var declared = PropertiesOf(view.GetType()).Select(property => ValueOf(property, view))
             .OfType<IDeclaration>().ToList();
         Formats =
         [
             .. declared.Select(static each => each.Format).DistinctBy(static format => format.Name)
                 .OrderBy(static format => format.Name, StringComparer.Ordinal),
         ];
-        if (view.Json.HasContract)
+        if (Formats is [] && view is not UntypedState)
         {
-            ContractCheck.Run(declared.Select(static each => each.Format), view.Json);
+            throw new StateFormatException("The state has no table or cell. Declare each one as a property.");
         }
-        else
-        {
-            Array.ForEach(Formats, format => RefuseWrongPaths(TableShape.Of(format, view.Json)));
-        }
-        OfOneType = Array.FindAll(
-            Formats, one => declared.TrueForAll(each => each.Format.Name != one.Name || each.Format.Type == one.Type));
+        ContractCheck.Run(declared.Select(static each => each.Format), view.Json);
         Indexes =
         [
             .. from each in declared
@@ -49,9 +44,6 @@ internal sealed class StateSchema
 
     public RowFormat[] Formats { get; }
 
-    /// <summary>Without the tables that are declared with several types, each for its own rows.</summary>
-    public RowFormat[] OfOneType { get; }
-
     public TableShape[] Tables { get; }
 
     public DeclaredIndex[] Indexes { get; }
@@ -65,50 +57,28 @@ internal sealed class StateSchema
             $"Declare the index of {table} on {string.Join(", ", properties)} as a property of the state. Otherwise "
             + "the cluster cannot build it at the start.");
 
-    /// <summary>The indexes that have a property of a table's rows, by its name in JSON.</summary>
-    public IEnumerable<DeclaredIndex> IndexesOn(string table, string name) => Indexes.Where(
-        index => index.Format.Table == table && index.Definition.Columns.Any(column => column.Names[^1] == name));
-
     private TableShape ShapeOf(RowFormat format, StateJson json)
     {
         var shape = TableShape.Of(format, json);
         var indexes = Indexes.Where(index => index.Format.Name == format.Name).ToList();
-        return !json.HasContract ? shape : shape with
+        return shape with
         {
-            HasContract = true,
             Indexed = PathsIn(indexes),
             Unique = PathsIn(indexes.Where(static index => index.Definition.Kind == IndexKind.Unique)),
         };
 
         static string[] PathsIn(IEnumerable<DeclaredIndex> indexes) =>
         [
-            .. indexes.SelectMany(static index => index.Properties).Cast<ContractIndexedProperty>()
+            .. indexes.SelectMany(static index => index.Properties)
                 .Select(static property => property.Path).Distinct().Order(StringComparer.Ordinal),
         ];
-    }
-
-    private static void RefuseWrongPaths(TableShape table)
-    {
-        if (Array.Find(table.Upgrades, static u => $"{u.From}{u.To}".AsSpan().ContainsAny('.', '[')) is { } rename)
-        {
-            throw new StateFormatException(
-                $"{table.Name} renames {rename.From} to {rename.To}, but RowUpgrade.Rename takes only properties of "
-                + "the row itself. Use RowUpgrade.TwoWay.");
-        }
-        foreach (var upgrade in table.Upgrades)
-        {
-            if ((upgrade.Removed ?? upgrade.Converted) is { } path && RowPath.NameOf(upgrade.Pattern) is null)
-            {
-                throw new StateFormatException($"An upgrade of {table.Name} names {path}, which is no property.");
-            }
-        }
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "AllProperties covers the base classes.")]
     private static List<PropertyInfo> PropertiesOf([DynamicallyAccessedMembers(Members)] Type type)
     {
         List<PropertyInfo> all = [];
-        for (var next = type; next != typeof(TypedStateMachine); next = next.BaseType!)
+        for (var next = type; next != typeof(ContractState); next = next.BaseType!)
         {
             all.AddRange(next.GetProperties(StateJson.DeclaredFields)
                 .Where(static property => property.PropertyType.IsAssignableTo(typeof(IDeclaration))
@@ -118,22 +88,16 @@ internal sealed class StateSchema
         return all;
     }
 
-    /// <summary>A property can choose its table by the content of the state. It then declares nothing.</summary>
-    private static object? TryGet(PropertyInfo property, TypedStateMachine view)
+    private static object? ValueOf(PropertyInfo property, ContractState view)
     {
         try
         {
             return property.GetValue(view);
         }
-        catch (TargetInvocationException e) when (view.Json.HasContract)
+        catch (TargetInvocationException e)
         {
             throw new StateFormatException(
                 $"{property.Name} cannot be declared: {e.InnerException?.Message}", e.InnerException);
-        }
-        catch (TargetInvocationException e)
-        {
-            return property.PropertyType.Name != typeof(TableIndex<>).Name ? null : throw new StateFormatException(
-                $"The index {property.Name} cannot be declared: {e.InnerException?.Message}", e.InnerException);
         }
     }
 }

@@ -9,10 +9,10 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 /// <typeparam name="T">The state.</typeparam>
 public sealed class TestState<T>
-    where T : TypedStateMachine, new()
+    where T : ContractState, new()
 {
     private readonly T _machine = new();
-    private readonly TypedStateMachine _replica;
+    private readonly ContractState _replica;
     private readonly List<string> _members;
     private readonly string _self;
 
@@ -23,7 +23,7 @@ public sealed class TestState<T>
     {
     }
 
-    private TestState(TypedStateMachine replica, List<string> members, string? self = null)
+    private TestState(ContractState replica, List<string> members, string? self = null)
     {
         _replica = replica;
         _members = members;
@@ -33,7 +33,7 @@ public sealed class TestState<T>
         {
             Settle();
         }
-        catch (StateFormatException) when (_machine.Json.HasContract)
+        catch (StateFormatException)
         {
             members.Remove(_self);
             throw;
@@ -70,9 +70,9 @@ public sealed class TestState<T>
     /// <summary>Starts another version of the application on the same rows, as in a rolling deployment.</summary>
     /// <typeparam name="TOther">Its state.</typeparam>
     /// <exception cref="UniqueIndexException">The rows violate one of its indexes.</exception>
-    /// <exception cref="StateFormatException">A cluster would refuse that <see cref="ContractState"/>.</exception>
+    /// <exception cref="StateFormatException">A cluster would refuse that version.</exception>
     public TestState<TOther> StartBeside<TOther>()
-        where TOther : TypedStateMachine, new() => new(_replica, _members);
+        where TOther : ContractState, new() => new(_replica, _members);
 
     /// <summary>Ends the deployment: only this version remains, so it writes its own formats.</summary>
     public void StopOthers()
@@ -82,11 +82,17 @@ public sealed class TestState<T>
     }
 
     /// <summary>Begins a rolling deployment on the replica of a real cluster.</summary>
-    internal static TestState<T> InPlaceOfMember(TypedStateMachine replica)
+    internal static TestState<T> InPlaceOfMember(ContractState replica)
     {
         List<string> members =
-            [.. from each in InstanceShape.AllIn(replica.Rows) orderby !each.Shape.IsRefused select each.Member];
-        return new(replica, [.. members.Skip(1)], members.FirstOrDefault());
+        [
+            .. from each in InstanceShape.AllIn(replica.Rows)
+               orderby !each.Shape.IsRefused
+               select each.Member,
+        ];
+        // The move to the contract is no rolling deployment.
+        var others = members.Skip(1).Where(member => InstanceShape.Of(member, replica.Rows)!.HasContract);
+        return new(replica, [.. others], members.FirstOrDefault());
     }
 
     internal List<ExportedRow> Export() => [.. new RowExport(_machine, Rows).All()];
@@ -116,16 +122,6 @@ public sealed class TestState<T>
 
     private object? Commit(IWork work)
     {
-        var attempt = CommitOnce(work);
-        while (attempt.Next is { } next)
-        {
-            attempt = CommitOnce(next);
-        }
-        return attempt.Answer;
-    }
-
-    private Attempt CommitOnce(IWork work)
-    {
         var builder = new TransactionBuilder(_machine, _replica.Rows, writer: 1, conflicts: 0);
         builder.TryAdd(work, out var attempt);
         var outcome = ((IStateMachine)_replica).Apply(Slot.Zero, builder.Transaction.ToBytes(), wantOutcome: true)!;
@@ -134,6 +130,6 @@ public sealed class TestState<T>
         {
             ExceptionDispatchInfo.Throw(error);
         }
-        return attempt;
+        return attempt.Answer;
     }
 }

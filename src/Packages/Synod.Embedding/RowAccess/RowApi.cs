@@ -160,7 +160,7 @@ internal sealed class RowApi(SynodNode node)
     }
 
     private Task<StateView> ReadAsync(string state, CancellationToken cancellation) => States.Contains(state)
-        ? node.States[state].ReadAsync<TypedStateMachine, StateView>(
+        ? node.States[state].ReadAsync<ContractState, StateView>(
             machine => new StateView(state, machine, machine.Rows), linearizable: true, cancellation)
         : throw NotFound(
             $"There is no typed state {state}. The states are: {string.Join(", ", States.DefaultIfEmpty("none"))}");

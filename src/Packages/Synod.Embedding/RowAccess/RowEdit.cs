@@ -14,13 +14,13 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
 
     public string Name => nameof(RowEdit);
 
-    public object? Run(TypedStateMachine machine, UnitOfWork work)
+    public object? Run(ContractState machine, UnitOfWork work)
     {
         var stored = work.Find(_key); // The transaction now depends on this row, or on its absence.
         return kind == EditKind.Delete ? Delete(machine, work, stored) : Write(machine, work, stored);
     }
 
-    private EditResult Delete(TypedStateMachine machine, UnitOfWork work, Row? stored)
+    private EditResult Delete(ContractState machine, UnitOfWork work, Row? stored)
     {
         if (stored is null)
         {
@@ -34,7 +34,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         return new(EditOutcome.Deleted);
     }
 
-    private EditResult Write(TypedStateMachine machine, UnitOfWork work, Row? stored)
+    private EditResult Write(ContractState machine, UnitOfWork work, Row? stored)
     {
         if (line.Value.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null)
         {
@@ -46,7 +46,11 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         {
             return new(EditOutcome.Unchanged);
         }
-        var given = GivenRow.Of(row, machine, work);
+        if (stored is not null && RowRepair.IsPossibleIn(work.Rows))
+        {
+            return Repair(machine, work, stored);
+        }
+        var given = GivenRow.Of(row, work);
         var isEqual = given.EqualsPresent();
         if (isImport && isEqual)
         {
@@ -58,6 +62,17 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         }
         given.Store(isEdit: kind != EditKind.ImportOverwrite);
         return new(stored is null ? EditOutcome.Added : EditOutcome.Replaced);
+    }
+
+    private EditResult Repair(ContractState machine, UnitOfWork work, Row stored)
+    {
+        var shownFormat = line.Format ?? RowExport.FormatOf(machine, _key)?.Version ?? stored.Upgrades;
+        if (ConflictWith(stored, shownFormat) is { } conflict)
+        {
+            return new(EditOutcome.Conflict, conflict);
+        }
+        RowRepair.Store(line.ToRow(), stored, work);
+        return new(EditOutcome.Replaced);
     }
 
     private string? ConflictWith(Row? stored, uint shownFormat) => (kind, stored, line.Etag) switch

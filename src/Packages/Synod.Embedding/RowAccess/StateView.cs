@@ -6,9 +6,9 @@ using Synod.Contracts.Typed;
 namespace Synod.RowAccess;
 
 /// <summary>A typed state at one moment, as this version of the application reads it.</summary>
-internal sealed class StateView(string name, TypedStateMachine machine, Rows rows)
+internal sealed class StateView(string name, ContractState machine, Rows rows)
 {
-    public TypedStateMachine Machine => machine;
+    public ContractState Machine => machine;
 
     public Rows Rows => rows;
 
@@ -45,7 +45,7 @@ internal sealed class StateView(string name, TypedStateMachine machine, Rows row
     public RowLine? Get(RowKey key) => rows.Find(key) is { } row ? Show(key, row) : null;
 
     /// <summary>The etag has the present format, because even the repair of an unreadable row must have that.</summary>
-    public RowLine Show(RowKey key, Row row) => Stored.LineOf(Export.Of(key, row, isForEdit: true), row) with
+    public RowLine Show(RowKey key, Row row) => Stored.LineOf(Export.Of(key, row), row) with
     {
         Etag = StoredRows.EtagOf(row, FormatOf(key)?.Version ?? row.Upgrades),
     };

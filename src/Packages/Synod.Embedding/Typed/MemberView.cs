@@ -1,7 +1,6 @@
 using System.Globalization;
 using Synod.Client;
 using Synod.Contracts.Typed;
-using Synod.Engine;
 using Synod.Hosting;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
@@ -13,11 +12,8 @@ internal sealed class MemberView
 {
     /// <summary>The host whose copy of that log has been up to date.</summary>
     private NodeHost? _current;
-    private IReadOnlyList<Member> _members = [];
 
     public UpkeepMembers Members { get; private set; } = new("", [], [], static _ => false);
-
-    public string NameOf(string key) => _members.FirstOrDefault(member => KeyOf(member.Id) == key)?.Name ?? key;
 
     /// <summary>It reads through the leader only at the start, and if the rows name an unknown member.</summary>
     /// <exception cref="SynodException">That read has failed.</exception>
@@ -30,10 +26,10 @@ internal sealed class MemberView
                 .WaitAsync(cancellationToken).ConfigureAwait(false);
             _current = failure is null ? host : throw new SynodException($"the members cannot be read: {failure}");
         }
-        _members = host.Store.Members;
-        var (self, all) = (host.Store.Status.Self, _members.Select(static member => KeyOf(member.Id)).ToArray());
+        var members = host.Store.Members;
+        var (self, all) = (host.Store.Status.Self, members.Select(static member => KeyOf(member.Id)).ToArray());
         Members = new(
-            KeyOf(self), all, [.. _members.Where(static member => !member.IsLearner).Select(static m => KeyOf(m.Id))],
+            KeyOf(self), all, [.. members.Where(static member => !member.IsLearner).Select(static m => KeyOf(m.Id))],
             unknown.Except(all).ToList().Contains);
     }
 

@@ -33,15 +33,14 @@ internal sealed class RowCheck
     public UnreadableRow? Found => _failure?.Found;
 
     /// <returns>A fatal row if there is one, or else any unreadable one; null if all can be read.</returns>
-    public UnreadableRow? Run(TypedStateMachine machine, CancellationToken cancellationToken)
+    public UnreadableRow? Run(ContractState machine, CancellationToken cancellationToken)
     {
         var rows = machine.Rows;
-        if (_failure is { } known && ReferenceEquals(rows.Find(known.Key), known.Row)
-            && rows.Of(RowKey.Shapes) == known.Shapes)
+        if (_failure is { } known && ReferenceEquals(rows.Find(known.Key), known.Row))
         {
             return Found;
         }
-        var failures = machine.Schema.OfOneType.Where(static format => format.Table != RowKey.Answers)
+        var failures = machine.Schema.Formats.Where(static format => format.Table != RowKey.Answers)
             .SelectMany(format => FailuresIn(format, rows, machine.Json, cancellationToken));
         _failure = null;
         foreach (var failure in failures)
@@ -63,11 +62,9 @@ internal sealed class RowCheck
     private IEnumerable<Failure> FailuresIn(
         RowFormat format, Rows rows, StateJson json, CancellationToken cancellationToken)
     {
-        var (codec, shape) = (RowCodec.ForReading(rows, json), json.Shapes.Of(format.Type));
-        var (enums, id) = (EnumsOf(shape), format.Id?.Invoke());
-        var ownSince = rows.Find(TableShape.KeyOf(format, json))?.Stamp ?? ulong.MaxValue;
-        // A calculation can give the stored value in one row, and another value in the next row of that form.
-        var readsAll = !json.HasContract && TableHistory.Of(rows, format, json).HasDroppedSetters;
+        var codec = new RowCodec(rows, json);
+        var enums = EnumsOf(json.PlainTypeOf(format.Type).Values);
+        var id = format.Id?.Invoke();
         foreach (var (name, row) in rows.Of(format.Table).WrittenAfter(_checkedUpTo > rows.Revision ? 0 : _checkedUpTo))
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -78,15 +75,11 @@ internal sealed class RowCheck
             var (key, form) = (new RowKey(format.Table, name), (format.Name, FormOf(row, enums)));
             if (id is not null && id.IdOf(name) is null)
             {
-                yield return new(
-                    key, row, rows.Of(RowKey.Shapes), new(format.Name, id.Refusal(key).Message, !_hasServed));
+                yield return new(key, row, new(format.Name, id.Refusal(key).Message, !_hasServed));
             }
-            else if ((readsAll || !_readable.Contains(form)) && ProblemOf(codec, key, row, format) is { } problem)
+            else if (!_readable.Contains(form) && ProblemOf(codec, key, row, format) is { } problem)
             {
-                // The own shape also belongs to versions that differ only in code. Only another shape is a later one.
-                var isLater = row.Upgrades == format.Version && TableShape.StampedIn(rows, format.Name)
-                    .Any(other => other.Stamp > ownSince && other.Stamp <= row.Stamp);
-                yield return new(key, row, rows.Of(RowKey.Shapes), new(format.Name, problem, !_hasServed && !isLater));
+                yield return new(key, row, new(format.Name, problem, !_hasServed));
             }
             else if (_readable.Count < FormsMax)
             {
@@ -99,10 +92,10 @@ internal sealed class RowCheck
     {
         try
         {
-            codec.Read(key, row, format);
+            codec.ValueOf(key, row, format);
             return null;
         }
-#pragma warning disable CA1031 // Upgrades and constructors can throw anything. The health check gets the message.
+#pragma warning disable CA1031 // Upgrades and converters can throw anything. The health check gets the message.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -140,5 +133,5 @@ internal sealed class RowCheck
         return form;
     }
 
-    private sealed record Failure(RowKey Key, Row Row, RowTree Shapes, UnreadableRow Found);
+    private sealed record Failure(RowKey Key, Row Row, UnreadableRow Found);
 }

@@ -31,7 +31,6 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private readonly MemberView _view = new();
     private readonly RowCheck _rows = new();
     private readonly Lock _gate = new();
-    private StateWarnings? _warnings;
     private Task? _running;
 
     /// <summary>All that the last registration has depended on. It is repeated only after a change.</summary>
@@ -99,7 +98,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         _stopping.Dispose();
     }
 
-    private static bool WritesOlderFormat(TypedStateMachine replica) =>
+    private static bool WritesOlderFormat(ContractState replica) =>
         replica.Schema.Formats.Any(format => format.WrittenVersionIn(replica.Rows) < format.Version);
 
     private async Task RunAsync()
@@ -141,7 +140,7 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
     private async Task PassAsync(NodeHost host)
     {
         var replica = Started.IsCompleted && state.Requests.Replica is { } own ? own : await state.Requests
-            .ReadAsync(static each => (TypedStateMachine)each, true, null, _stopping.Token).ConfigureAwait(false);
+            .ReadAsync(static each => (ContractState)each, true, null, _stopping.Token).ConfigureAwait(false);
         await _view.RefreshAsync(host, replica.Rows, _stopping.Token).ConfigureAwait(false);
         _membersKnownAt = _membersKnownAt == 0 ? Stopwatch.GetTimestamp() : _membersKnownAt;
         var mayWait = !Started.IsCompleted && Stopwatch.GetElapsedTime(_membersKnownAt) < OthersWithin;
@@ -150,12 +149,6 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
         {
             Ids = others.Aggregate(Ids.OwnRules(Share), static (rules, other) => rules.And(other.Shape.Ids)),
         };
-        // Only indexes, formats and the contract depend on the registration, which takes further rounds.
-        if (replica is { Schema.Indexes: [], Rows.HasIndexes: false, Json.HasContract: false }
-            && !WritesOlderFormat(replica))
-        {
-            _started.TrySetResult();
-        }
         var problem = await RegisterAsync(replica.Rows).ConfigureAwait(false);
         replica.PreparedIndexes.Prepare(replica.Rows, Rules.BytesMax);
         foreach (var index in problem is null ? replica.Schema.Indexes : [])
@@ -185,12 +178,12 @@ internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisp
             _unconverted = await FinishAsync(Upkeep.StoreConversions(), "storing the converted rows")
                 .ConfigureAwait(false);
         }
-        var unreadable = replica.Json.HasContract && problem is not null ? null : _rows.Run(replica, _stopping.Token);
+        var unreadable = problem is null ? _rows.Run(replica, _stopping.Token) : null;
         problem = unreadable is { IsFatal: true }
             ? new($"it cannot read a stored row of {unreadable.Table}", unreadable.Reason)
             : problem;
-        _warnings ??= new(_view);
-        Report(problem, problem is null ? _warnings.FirstOf(replica, Rules, unreadable, _delay ?? _unconverted) : null);
+        var delay = _delay ?? _unconverted;
+        Report(problem, problem is null ? StateWarnings.FirstOf(replica, Rules, unreadable, delay) : null);
         await ExpireAsync(Refusal is null ? replica.Schema.Indexes : []).ConfigureAwait(false);
         if (Ids.VoteFor(replica.Rows, _view.Members, Rules.Ids) is { } vote
             && await FinishAsync(vote, "the clock of the request ids").ConfigureAwait(false) is { } reason)

@@ -7,16 +7,13 @@ namespace Synod.Typed;
 /// What makes a typed state degraded. None of it is unhealthy, because a deployment must go on to end most of it, and
 /// a full state still serves reads and removals.
 /// </summary>
-internal sealed class StateWarnings(MemberView members)
+internal static class StateWarnings
 {
     private const int FullPercent = 80;
 
-    /// <summary>The comparison with the other members' versions, for the rows that describe those.</summary>
-    private (RowTree? Instances, string? Conflict) _compared;
-
     /// <returns>The text, and a kind that does not change with its numbers; null if all is well.</returns>
-    public (string Kind, string Text)? FirstOf(
-        TypedStateMachine replica, WriterRules rules, UnreadableRow? unreadable, string? delay)
+    public static (string Kind, string Text)? FirstOf(
+        ContractState replica, WriterRules rules, UnreadableRow? unreadable, string? delay)
     {
         var rows = replica.Rows;
         if (rows.Bytes > rules.BytesMax / 100 * FullPercent)
@@ -40,17 +37,8 @@ internal sealed class StateWarnings(MemberView members)
         {
             return ("row", $"the requests for a row fail: {unreadable.Reason}");
         }
-        if (!replica.Json.HasContract && _compared.Instances != rows.Of(RowKey.Instances))
-        {
-            var conflicts =
-                from other in InstanceShape.AllIn(rows)
-                where other.Member != members.Members.Self && !other.Shape.IsRefused
-                from conflict in new StateShape(replica.Schema.Tables).CertainConflictsWith(new(other.Shape.Tables))
-                select $"{members.NameOf(other.Member)} runs another version: {conflict}";
-            _compared = (rows.Of(RowKey.Instances), conflicts.FirstOrDefault());
-        }
         var text = replica.Schema.Indexes.Select(index => ProblemOf(index, rows))
-            .FirstOrDefault(static problem => problem is not null) ?? _compared.Conflict;
+            .FirstOrDefault(static problem => problem is not null);
         return text is null ? null : (text, text);
     }
 

@@ -20,7 +20,7 @@ internal sealed class TypedState
     public TypedState(SynodNode node, string name, ILogger log)
     {
         (Requests, Log) = (new GroupRequests(node, name), log);
-        _isDeclaredTyped = node.Options.StateMachineTypes[name].IsAssignableTo(typeof(TypedStateMachine));
+        _isDeclaredTyped = node.Options.StateMachineTypes[name].IsAssignableTo(typeof(ContractState));
         Writer = new TypedWriter(this, Requests.CommitAsync, Requests.Timeout);
         Watches = new Watches(this);
         Upkeep = new StateUpkeep(this, node);
@@ -59,7 +59,7 @@ internal sealed class TypedState
     [DynamicDependency("KeyComparer", typeof(ImmutableSortedSet<>))]
     public IStateMachine Adopt(IStateMachine created)
     {
-        if (created is TypedStateMachine typed)
+        if (created is ContractState typed)
         {
             (_hasIndexes, _json) = (typed.Schema.Indexes.Length > 0, typed.Json);
             typed.ChangeLog.Appended = Watches.Wake;
@@ -121,7 +121,7 @@ internal sealed class TypedState
                 return read((T)(object)replica.ViewOf(replica.Rows));
             }
             var (result, view) = await Requests.ReadAsync<(TResult?, object?)>(
-                each => each is TypedStateMachine typed ? (default, typed.ViewOf(typed.Rows)) : (read((T)each), null),
+                each => each is ContractState typed ? (default, typed.ViewOf(typed.Rows)) : (read((T)each), null),
                 linearizable, span, cancellationToken).ConfigureAwait(false);
             return view is null ? result! : read((T)view);
         }
@@ -134,13 +134,13 @@ internal sealed class TypedState
     /// <summary>A local read works without a majority if the replica has the indexes and the catalogs.</summary>
     private bool NeedsUpkeep(bool linearizable)
     {
-        if (!_hasIndexes && _json?.HasContract != true)
+        if (_json is null)
         {
             return false;
         }
         return linearizable || Requests.Replica is not { } own
             || !Array.TrueForAll(own.Schema.Indexes, index => index.ExistsIn(own.Rows))
-            || (own.Json.HasContract && !Admission.IsRecorded(own.Schema.Tables, own.Rows));
+            || !Admission.IsRecorded(own.Schema.Tables, own.Rows);
     }
 
     /// <summary>Waits until the upkeep knows the members and has built the indexes, or knows why it cannot.</summary>
@@ -157,7 +157,7 @@ internal sealed class TypedState
         }
         if (_json is null)
         {
-            throw new InvalidOperationException($"The state machine {Requests.Name} is no TypedStateMachine.");
+            throw new InvalidOperationException($"The state machine {Requests.Name} is no ContractState.");
         }
         try
         {

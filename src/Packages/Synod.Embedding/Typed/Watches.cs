@@ -15,7 +15,7 @@ internal sealed class Watches(TypedState state)
     public void Wake() => Interlocked.Exchange(ref _changed, null)?.SetResult();
 
     public async IAsyncEnumerable<IReadOnlyList<RowChange<TRow>>> WatchAsync<TRow>(
-        Func<TypedStateMachine, RowRange<TRow>> select, [EnumeratorCancellation] CancellationToken cancellationToken)
+        Func<ContractState, RowRange<TRow>> select, [EnumeratorCancellation] CancellationToken cancellationToken)
         where TRow : notnull
     {
         var (subscription, log) = await SubscribeAsync(select, cancellationToken).ConfigureAwait(false);
@@ -35,12 +35,12 @@ internal sealed class Watches(TypedState state)
     }
 
     private async Task<(Subscription<TRow>, ChangeLog)> SubscribeAsync<TRow>(
-        Func<TypedStateMachine, RowRange<TRow>> select, CancellationToken cancellationToken)
+        Func<ContractState, RowRange<TRow>> select, CancellationToken cancellationToken)
         where TRow : notnull
     {
         await state.AwaitStartAsync(cancellationToken).ConfigureAwait(false);
         var (view, position) = await state.Requests.ReadAsync(
-            static machine => (TypedStateMachine)machine is var typed
+            static machine => (ContractState)machine is var typed
                 ? (typed.ViewOf(typed.Rows), typed.ChangeLog.Follow(typed.Rows.Revision))
                 : default,
             linearizable: true, null, cancellationToken).ConfigureAwait(false);

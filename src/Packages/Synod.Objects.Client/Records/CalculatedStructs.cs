@@ -30,7 +30,7 @@ internal static class CalculatedStructs
         }
         var written = changes.ConvertAll(
             change => ForComparing(change.References, numbers).Use(() => ValuesIn(change.Object, change.Json)));
-        ShadowedValues.Keep(stored, written.SelectMany(static each => each), [], Refusal);
+        ShadowedValues.Keep(stored, written.SelectMany(static each => each));
         for (var i = 0; i < changes.Count; i++)
         {
             if (written[i].Find(static each => each.IsShadowed)?.Owner.Place.Node.Root is { } json)
@@ -66,15 +66,15 @@ internal static class CalculatedStructs
         {
             return false;
         }
-        if (!read.Unread.Any() || UncertainMark.Is(place.Node[name])
+        if (!read.Unread.Any() || IsUncertainMark(place.Node[name])
             || TargetsOf(place.Node[name].Deserialize(property.PropertyType, property.Options)) is not [_, ..] stored)
         {
             return true;
         }
-        if (!stored.SequenceEqual(TargetsOf(property.Get!(place.Read())))
-            && !VaryingProperty.MayReplace(property, place.Contract, place.Node[name]))
+        if (!stored.SequenceEqual(TargetsOf(property.Get!(place.Read()))))
         {
-            throw Refusal($"The stored {name} has other references than {place.Contract.Type} calculates.");
+            throw ShadowedValues.Refusal(
+                $"The stored {name} has other references than {place.Contract.Type} calculates.");
         }
         return false;
 
@@ -90,7 +90,7 @@ internal static class CalculatedStructs
     {
         var type = ObjectJson.ContractOf(owner.Value!.GetType());
         var json = JsonNode.Parse(record)!;
-        var values = CalculatingObject.ValuesIn(owner, ObjectJson.PartsOf(type, json), IsCalculated);
+        var values = CalculatingObject.ValuesIn(owner, ObjectJson.PartsOf(type, json));
         // A converter hides the values in the node of a map. Each is like a row with a key.
         if (type.GenericTypeArguments is [_, { IsGenericType: true, GenericTypeArguments: [var item] } wrapper]
             && wrapper.GetGenericTypeDefinition() == typeof(StoredValue<>))
@@ -98,15 +98,13 @@ internal static class CalculatedStructs
             foreach (var (key, value) in json["k"]!.AsArray().Zip(json["v"]!.AsArray()))
             {
                 var entry = (owner, key!.ToJsonString());
-                values.AddRange(CalculatingObject.ValuesIn(entry, ObjectJson.PartsOf(item, value), IsCalculated));
+                values.AddRange(CalculatingObject.ValuesIn(entry, ObjectJson.PartsOf(item, value)));
             }
         }
         return values;
     }
 
-    private static bool IsCalculated(JsonPropertyInfo property, JsonTypeInfo owner) =>
-        owner.Type.IsValueType && property.Get is not null && !JsonPlace.IsRead(property, owner);
-
-    private static ObjectStoreException Refusal(string reason) =>
-        new($"{reason} Give the property a setter to keep its values, or [JsonIgnore] to remove them.");
+    /// <summary>Records of format 8 can have <c>["$uncertain",[107]]</c> for values without a certain owner.</summary>
+    private static bool IsUncertainMark(JsonNode? json) =>
+        json is JsonArray and [JsonValue tag, JsonArray] && tag.ToString() == "$uncertain";
 }

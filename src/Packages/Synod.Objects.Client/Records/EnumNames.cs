@@ -11,8 +11,8 @@ namespace Synod.Objects.Client.Records;
 /// enum would give another meaning.
 /// </summary>
 /// <remarks>
-/// The names follow the JSON as white space, two bits in each character. A record has no other place that programs with
-/// the release 0.2.0 both ignore, and drop when they change the values.
+/// The names follow the JSON as white space, two bits in each character. So a record stays plain JSON, and a program
+/// that knows no names drops them when it changes the values.
 /// </remarks>
 internal sealed class EnumNames
 {

@@ -11,7 +11,7 @@ public sealed class AdmissionTests
         RowUpgrade.Convert("Cents", static old => (int)old! * 2, static now => (int)now! / 2);
 
     private readonly Replica _replica = new(members: 2);
-    private readonly TypedStateMachine _first = Version<Ledger<Entry<int>>>();
+    private readonly ContractState _first = Version<Ledger<Entry<int>>>();
 
     [Fact]
     public void A_command_from_before_a_rollback_stores_no_new_kind_of_value()
@@ -131,6 +131,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    [Claim("16")]
     public void A_wider_integer_in_quotes_waits_for_all_members()
     {
         var first = _replica.Deploy(Version<Ledger<Quoted<int>>>(), 0, 1);

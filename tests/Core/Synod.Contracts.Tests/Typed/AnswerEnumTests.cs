@@ -12,7 +12,7 @@ public sealed partial class AnswerEnumTests
 
     private static readonly Func<JsonNode, JsonNode> Renaming = RowUpgrade.Rename("Verdict", "Result");
 
-    private readonly Replica _replica = new(members: 1);
+    private Replica _replica = new(members: 1);
 
     private enum Verdict { Declined, Paid }
 
@@ -21,10 +21,11 @@ public sealed partial class AnswerEnumTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_answer_from_before_the_move_is_right_or_refused(bool isOfRelease)
+    public void An_answer_from_before_the_move_is_right_or_refused(bool isOfFormat7)
     {
-        Run<Older, Calculating>(new(Verdict.Paid));
-        if (isOfRelease)
+        // The answer has the verdict Paid, and a calculated property.
+        _replica = Replica.Recorded("answer-with-enum", members: 1);
+        if (isOfFormat7)
         {
             RemoveNames();
         }
@@ -69,27 +70,26 @@ public sealed partial class AnswerEnumTests
     [Fact]
     public void A_rename_does_not_hide_a_renumbered_enum()
     {
-        Run<Older, Receipt<Verdict>>(new(Verdict.Paid));
+        Run<Moved, Receipt<Verdict>>(new(Verdict.Paid));
 
-        AssertRefused<OlderRenamed<Shifted>, Outcome<Shifted>>();
-        Assert.Equal(new(Verdict.Paid), Run<OlderRenamed<Verdict>, Outcome<Verdict>>());
+        AssertRefused<Renamed<Shifted>, Outcome<Shifted>>();
     }
 
     [Fact]
-    public void A_changed_command_does_not_hide_the_enum_without_the_contract()
+    public void A_changed_command_does_not_hide_the_enum()
     {
-        var state = new TestState<Older>();
+        var state = new TestState<Moved>();
         state.Execute(new Ask(), "id");
 
-        Assert.Throws<StateFormatException>(() => state.StartBeside<NextOlder>().Execute(new NextAsk(), "id"));
+        Assert.Throws<StateFormatException>(() => state.StartBeside<NextTill>().Execute(new NextAsk(), "id"));
     }
 
     private void AssertRefused<TState, T>()
-        where TState : TypedStateMachine, new() =>
+        where TState : ContractState, new() =>
         Assert.Matches("an enum in it", Assert.Throws<StateFormatException>(() => Run<TState, T>()).Message);
 
     private T Run<TState, T>(T? answer = default)
-        where TState : TypedStateMachine, new()
+        where TState : ContractState, new()
     {
         var version = _replica.Deploy(new TState(), 0);
         Pay<T>.Answer = answer;
@@ -97,7 +97,7 @@ public sealed partial class AnswerEnumTests
         return attempt.Error is { } error ? throw error : (T)attempt.Answer!;
     }
 
-    /// <summary>Leaves the note that the release 0.4.0 writes. It ends before the number of objects.</summary>
+    /// <summary>Leaves the note of format 7. It ends before the number of objects.</summary>
     private void RemoveNames()
     {
         var key = new RowKey(RowKey.Answers, "id");
@@ -110,9 +110,10 @@ public sealed partial class AnswerEnumTests
         Assert.True(_replica.TryCommit(new(1, 0) { Writes = { (key, released) } }));
     }
 
-    private sealed class Older() : TypedStateMachine(VerdictJson.Default);
-
-    private sealed class NextOlder() : TypedStateMachine(VerdictJson.Default);
+    private sealed class NextTill() : ContractState(VerdictJson.Default)
+    {
+        public Cell<int> Count => Cell("count", 0);
+    }
 
     private sealed class Moved() : ContractState(VerdictJson.Default)
     {
@@ -144,38 +145,27 @@ public sealed partial class AnswerEnumTests
         public AnswerUpgrades Receipts => UpgradeAnswers<Outcome<T>>("receipts", Renaming);
     }
 
-    private sealed class OlderRenamed<T>() : TypedStateMachine(VerdictJson.Default)
-    {
-        public AnswerUpgrades Receipts => UpgradeAnswers<Outcome<T>>("receipts", Renaming);
-    }
-
     private sealed record Outcome<T>(T Result);
 
-    private sealed record Pay<T> : ICommand<TypedStateMachine, T>
+    private sealed record Pay<T> : ICommand<ContractState, T>
     {
         public static T? Answer { get; set; }
 
-        public T Apply(TypedStateMachine state) => Answer!;
+        public T Apply(ContractState state) => Answer!;
     }
 
-    private sealed record Ask : ICommand<Older, Verdict>
+    private sealed record Ask : ICommand<Moved, Verdict>
     {
-        public Verdict Apply(Older state) => Verdict.Paid;
+        public Verdict Apply(Moved state) => Verdict.Paid;
     }
 
-    private sealed record NextAsk : ICommand<NextOlder, Shifted>
+    private sealed record NextAsk : ICommand<NextTill, Shifted>
     {
-        public Shifted Apply(NextOlder state) => Shifted.Paid;
+        public Shifted Apply(NextTill state) => Shifted.Paid;
     }
 
     private sealed record Receipt<T>(T Verdict) : OpenRecord;
 
-    private sealed record Calculating(Verdict Verdict)
-    {
-        public bool IsPaid => Verdict == Verdict.Paid;
-    }
-
-    [JsonSerializable(typeof(Calculating)), JsonSerializable(typeof(Pay<Calculating>))]
     [JsonSerializable(typeof(Receipt<Verdict>)), JsonSerializable(typeof(Pay<Receipt<Verdict>>))]
     [JsonSerializable(typeof(Receipt<Shifted>)), JsonSerializable(typeof(Pay<Receipt<Shifted>>))]
     [JsonSerializable(typeof(Pay<Verdict>)), JsonSerializable(typeof(Pay<Shifted>))]

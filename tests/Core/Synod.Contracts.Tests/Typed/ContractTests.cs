@@ -61,6 +61,7 @@ public sealed class ContractTests
     }
 
     [Fact]
+    [Claim("16")]
     public void A_value_that_a_member_cannot_read_waits_for_the_end_of_the_deployment()
     {
         var second = _first.StartBeside<Shop<Rental2>>();
@@ -126,27 +127,9 @@ public sealed class ContractTests
     {
         Assert.Empty(Conflicts<Shop<Rental1>, Shop<Rental2>>());
         Assert.Empty(Conflicts<Shop<Rental2>, Shop3>());
-        Assert.Empty(Conflicts<Inferred, Shop<Rental1>>());
-        Assert.Matches("Days is new, but a running version", Conflicts<Inferred, Shop<Rental2>>());
         Assert.Matches("Scale is new in a closed value", Conflicts<Shop<Money>, Shop<Money2>>());
         Assert.Matches("Zip is new and has no default", Conflicts<Shop<Address1>, Shop<AddressWithZip>>());
         Assert.Matches("Cents was Int64.*2=Lost.*subtype Payments", Conflicts<Shop<Rental2>, Shop<Rental1>>());
-    }
-
-    [Fact]
-    public void A_state_moves_to_the_contract_and_back_in_a_rolling_deployment()
-    {
-        var inferred = new TestState<Inferred>();
-        Step.Run(inferred, s => s.Rentals["a"] = new(new("Bern", ""), 8) { Payments = [new Card1(Five, "1")] });
-        Assert.Matches("IsZero.*Half", Stored(inferred.Rows));
-
-        var moved = inferred.StartBeside<Shop<Rental1>>();
-        Step.Run(moved, s => s.Rentals["a"] = s.Rentals["a"] with { Cents = 10 });
-        Assert.DoesNotMatch("IsZero|Half", Stored(moved.Rows));
-        Step.Run(inferred, s => s.Rentals["a"] = s.Rentals["a"] with { Cents = s.Rentals["a"].Half });
-        moved.StopOthers();
-
-        Assert.Equal(5, moved.StartBeside<Shop<Rental2>>().State.Rentals["a"].Cents);
     }
 
     [Fact]
@@ -196,7 +179,7 @@ public sealed class ContractTests
         Assert.Matches(Regex.Escape(reason), Assert.Throws<StateFormatException>(action).Message);
 
     private static string Conflicts<TOld, TNew>()
-        where TOld : TypedStateMachine, new()
-        where TNew : TypedStateMachine, new() =>
+        where TOld : ContractState, new()
+        where TNew : ContractState, new() =>
         string.Join(' ', StateShape.Of<TNew>().ConflictsWith(StateShape.Parse(StateShape.Of<TOld>().ToString())));
 }

@@ -11,10 +11,7 @@ public sealed partial class ConversionTests
     private static readonly Func<JsonNode, JsonNode> Truncating =
         RowUpgrade.Convert("Cents", static old => (int)old! / 100, static now => (int)now! * 100);
 
-    private static readonly Func<JsonNode, JsonNode> Widening =
-        RowUpgrade.Convert("Cents", static old => (long)old! * 10, static now => (int)now! / 10);
-
-    private readonly TypedStateMachine _first = Version<Ledger<Entry<int>>>();
+    private readonly ContractState _first = Version<Ledger<Entry<int>>>();
 
     [Theory]
     [InlineData(1)]
@@ -67,79 +64,31 @@ public sealed partial class ConversionTests
         Assert.Empty(replica.Rows.Of("entries").OlderThan(1));
     }
 
-    [Fact]
-    public void A_conversion_without_the_contract_reads_the_result_of_its_way_back_as_stored_json()
+    /// <summary>The answer has Cents, which a version without the contract has renamed to Sum.</summary>
+    [Theory]
+    [InlineData("answer-before-rename", 1)]
+    [InlineData("answer-during-rename", 2)]
+    public void A_rename_before_the_move_does_not_give_a_kept_answer_a_default(string history, int members)
     {
-        var replica = new Replica(members: 2);
-        var first = replica.Deploy(Version<OlderLedger<Entry<int>>>(), 0, 1);
-        replica.Store(first, new Entry<int>(1));
-        var widening = RowUpgrade.Convert("Cents", static old => (long)old! * 10, static now => (int)now! / 10);
-        var second = replica.Deploy(Version<OlderLedger<Entry<long>>>(widening), 0);
+        var replica = Replica.Recorded(history, members);
+        var moved = replica.Move(new Desk<Summed>());
 
-        replica.Store(second, new Entry<long>(20));
+        var repeated = replica.Execute(moved, new StoredCommand<ContractState>(moved.Json, new Offer<Summed>(), "id"));
 
-        Assert.Equal(new Entry<int>(2), replica.Load(first));
+        Assert.Matches("it has Cents and lacks Sum", Assert.IsType<StateFormatException>(repeated.Error).Message);
     }
 
+    /// <summary>An old member has answered Heads with 0, while a new one had the turned enum.</summary>
     [Fact]
-    public void A_rename_before_the_move_to_the_contract_does_not_give_a_kept_answer_a_default()
+    public void An_answer_from_before_the_move_keeps_the_name_of_its_enum()
     {
-        var first = new TestState<OlderDesk<Entry<int>>>();
-        first.Execute(new Offer<Entry<int>>(), "id");
-        var renamed = first.StartBeside<OlderDesk<Summed>>();
-        renamed.StopOthers();
-        var moved = renamed.StartBeside<Desk<Summed>>();
-        moved.StopOthers();
+        var replica = Replica.Recorded("answer-during-renumbering", members: 2);
+        var moved = replica.Move(new Desk<Entry<TurnedSide>>());
 
-        Assert.Throws<StateFormatException>(() => moved.Execute(new Offer<Summed>(), "id"));
-    }
+        var toss = new StoredCommand<ContractState>(moved.Json, new Toss<TurnedSide>(), "id");
 
-    [Fact]
-    public void An_answer_from_the_old_member_of_a_rolling_rename_gets_no_default_after_the_move()
-    {
-        var first = new TestState<OlderDesk<Entry<int>>>();
-        var renamed = first.StartBeside<OlderDesk<Summed>>();
-        first.Execute(new Offer<Entry<int>>(), "id");
-        renamed.StopOthers();
-        var moved = renamed.StartBeside<Desk<Summed>>();
-        moved.StopOthers();
-
-        Assert.Throws<StateFormatException>(() => moved.Execute(new Offer<Summed>(), "id"));
-    }
-
-    [Fact]
-    public void An_answer_from_the_old_member_of_a_rolling_deployment_keeps_the_name_of_its_enum()
-    {
-        var first = new TestState<OlderDesk<Entry<Side>>>();
-        var turned = first.StartBeside<OlderDesk<Entry<TurnedSide>>>();
-        first.Execute(new Toss<Side>(), "id");
-        turned.StopOthers();
-        var moved = turned.StartBeside<Desk<Entry<TurnedSide>>>();
-        moved.StopOthers();
-
-        Assert.Throws<StateFormatException>(() => moved.Execute(new Toss<TurnedSide>(), "id"));
-    }
-
-    [Fact]
-    public void A_pending_conversion_without_the_contract_keeps_an_answer_with_a_row()
-    {
-        var first = new TestState<OlderDesk<Entry<int>>>();
-        var second = first.StartBeside<WiderDesk>();
-
-        Assert.Equal(new Entry<long>(20), second.Execute(new WideQuote(), "id"));
-    }
-
-    [Fact]
-    public void A_conversion_without_the_contract_reads_the_result_of_the_one_before_as_stored_json()
-    {
-        var replica = new Replica(members: 1);
-        replica.Store(replica.Deploy(Version<OlderLedger<Entry<int>>>(), 0), new Entry<int>(1));
-        var scaling = RowUpgrade.Convert("Cents", static old => (int)old! * 10, static now => (int)now! / 10);
-        replica.Deploy(Version<OlderLedger<Entry<int>>>(scaling), 0);
-
-        var third = replica.Deploy(Version<OlderLedger<Entry<long>>>(scaling, Widening), 0);
-
-        Assert.Equal(new Entry<long>(100), replica.Load(third));
+        var refusal = Assert.IsType<StateFormatException>(replica.Execute(moved, toss).Error);
+        Assert.Matches("an enum in it", refusal.Message);
     }
 
     [Fact]
@@ -253,6 +202,24 @@ public sealed partial class ConversionTests
     }
 
     [Fact]
+    public void A_function_for_whole_rows_excuses_only_an_imported_enum_that_it_sets()
+    {
+        var line = new ExportedRow(new("entries", "a"), """{"Cents":0}"""u8.ToArray(), 0)
+        {
+            Enums = new() { ["$.Cents"] = new() { ["0"] = "Out", ["1"] = "Booked" } },
+        };
+        var replica = new Replica(members: 1);
+        var unaware = replica.Deploy(Version<Ledger<Entry<Stage1>>>(RowUpgrade.TwoWay(row => row, row => row)), 0);
+        var turning = Version<Ledger<Entry<Stage1>>>(RowUpgrade.TwoWay(Turn, Turn));
+
+        Assert.Matches("has Out", replica.Execute(unaware, new ImportWork(line)).Error?.Message);
+        Assert.Null(replica.Execute(turning, new ImportWork(line)).Error);
+        Assert.Equal(new Entry<Stage1>(Stage1.Out), replica.Load(turning));
+
+        static JsonNode Turn(JsonNode row) => new JsonObject { ["Cents"] = 1 - (int)row["Cents"]! };
+    }
+
+    [Fact]
     public void A_conversion_damages_no_repair_of_an_unreadable_row()
     {
         var replica = new Replica(members: 2);
@@ -265,16 +232,15 @@ public sealed partial class ConversionTests
         Assert.Equal(new Entry<int>(300), replica.Load(_first));
 
         Exception? Repair(byte[] json) => replica.Execute(second, new Upkeep.Step(
-            "edit", work => GivenRow.Of(new(new("entries", "a"), json, 0), second, work).Store(isEdit: true))).Error;
+            "edit", work => GivenRow.Of(new(new("entries", "a"), json, 0), work).Store(isEdit: true))).Error;
     }
 
     [Fact]
     public void A_conversion_from_before_the_contract_is_tried_so_that_each_export_can_be_imported()
     {
-        var replica = new Replica(members: 1);
+        // The row has 199 cents, and a version without the contract has had the truncating conversion.
+        var replica = Replica.Recorded("truncated", members: 1);
         var key = new RowKey("entries", "a");
-        replica.Store(Version<OlderLedger<Entry<int>>>(), new Entry<int>(199));
-        replica.Deploy(Version<OlderLedger<Entry<int>>>(Truncating), 0);
 
         Assert.Matches("RowUpgrade.Lossy", replica.Start(0, Version<Ledger<Entry<int>>>(Truncating)));
 
@@ -303,32 +269,10 @@ public sealed partial class ConversionTests
         public Table<Entry<int>> Entries => Table<Entry<int>>("entries", Truncating);
     }
 
-    private sealed class OlderDesk<T>() : TypedStateMachine(PayJson.Default)
-        where T : notnull
-    {
-        public Table<T> Entries => Table<T>("entries");
-    }
-
     private sealed class Desk<T>() : ContractState(PayJson.Default)
         where T : notnull
     {
         public Table<T> Entries => Table<T>("entries");
-    }
-
-    private sealed class WiderDesk() : TypedStateMachine(PayJson.Default)
-    {
-        public Table<Entry<long>> Entries => Table<Entry<long>>("entries", Widening);
-    }
-
-    private sealed record WideQuote : ICommand<TypedStateMachine, Entry<long>>
-    {
-        public Entry<long> Apply(TypedStateMachine state) => new(20);
-    }
-
-    private enum Side
-    {
-        Heads,
-        Tails,
     }
 
     private enum TurnedSide
@@ -337,22 +281,22 @@ public sealed partial class ConversionTests
         Heads,
     }
 
-    private sealed record Toss<T> : ICommand<TypedStateMachine, Entry<T>>
+    private sealed record Toss<T> : ICommand<ContractState, Entry<T>>
         where T : struct, Enum
     {
-        public Entry<T> Apply(TypedStateMachine state) => new(Enum.Parse<T>("Heads"));
+        public Entry<T> Apply(ContractState state) => new(Enum.Parse<T>("Heads"));
     }
 
     private sealed record Summed(int Sum = 0) : OpenRecord;
 
-    private sealed record Offer<T> : ICommand<TypedStateMachine, T>
+    private sealed record Offer<T> : ICommand<ContractState, T>
     {
-        public T Apply(TypedStateMachine state) => (T)(object)new Entry<int>(199);
+        public T Apply(ContractState state) => (T)(object)new Entry<int>(199);
     }
 
-    private sealed record Quote(int Cents) : ICommand<TypedStateMachine, Entry<int>>
+    private sealed record Quote(int Cents) : ICommand<ContractState, Entry<int>>
     {
-        public Entry<int> Apply(TypedStateMachine state) => new(Cents);
+        public Entry<int> Apply(ContractState state) => new(Cents);
     }
 
     private sealed class Till<T>() : ContractState(PayJson.Default)
@@ -368,9 +312,9 @@ public sealed partial class ConversionTests
     [JsonSerializable(typeof(Pay<Entry<int>>)), JsonSerializable(typeof(Pay<Entry<long>>))]
     [JsonSerializable(typeof(Pay<Dictionary<string, int>>)), JsonSerializable(typeof(Pay<Dictionary<string, long>>))]
     [JsonSerializable(typeof(Pay<Money>)), JsonSerializable(typeof(Quote))]
-    [JsonSerializable(typeof(Offer<Entry<int>>)), JsonSerializable(typeof(Offer<Summed>))]
-    [JsonSerializable(typeof(Summed)), JsonSerializable(typeof(WideQuote))]
-    [JsonSerializable(typeof(Toss<Side>)), JsonSerializable(typeof(Toss<TurnedSide>))]
-    [JsonSerializable(typeof(Entry<Side>)), JsonSerializable(typeof(Entry<TurnedSide>))]
+    [JsonSerializable(typeof(Offer<Summed>))]
+    [JsonSerializable(typeof(Summed))]
+    [JsonSerializable(typeof(Toss<TurnedSide>))]
+    [JsonSerializable(typeof(Entry<TurnedSide>))]
     private sealed partial class PayJson : JsonSerializerContext;
 }

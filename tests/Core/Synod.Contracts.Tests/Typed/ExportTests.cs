@@ -1,4 +1,5 @@
 using System.Text;
+using Synod.Contracts.Tests.Typed.Histories;
 using Synod.Contracts.Typed;
 
 namespace Synod.Contracts.Tests.Typed;
@@ -53,30 +54,18 @@ public sealed class ExportTests
     [Fact]
     public void Results_of_calculations_do_not_become_data()
     {
-        var released = new TestState<Inferred>();
-        released.Import(Given(Sorted) with { Format = 0 });
-        var line = released.Export().Single();
-        Assert.DoesNotContain("Half", TextOf(Stored(released.Rows)), StringComparison.Ordinal);
-        var edited = Changed(line, "250", "300");
-        Refused("another value for $.Half", () => new TestState<Inferred>().Import(edited with { Calculated = null }));
-        released.Import(edited);
-        Assert.Contains("\"Half\":150", TextOf(released.Export().Single()), StringComparison.Ordinal);
+        var backup = Stored(Replica.Recorded("rental", members: 1).Rows);
+        Assert.DoesNotContain("Half", TextOf(backup), StringComparison.Ordinal);
+        var line = Changed(backup, "\"Cents\":8", "\"Cents\":8,\"Half\":4");
+        var edited = Changed(line, "\"Cents\":8", "\"Cents\":300");
 
         var moved = new TestState<Shop<Rental1>>();
         Refused("another value for $.Half", () => moved.Import(edited with { Calculated = null }));
         moved.Import(line with { Calculated = null });
         moved.Import(edited);
-        Assert.DoesNotContain("Half", TextOf(moved.Export().Single()), StringComparison.Ordinal);
-    }
 
-    [Fact]
-    public void A_state_without_the_contract_carries_unknown_properties()
-    {
-        var released = new TestState<Inferred>();
-        released.Import(RolledBack().Export().Single());
-        var next = new TestState<Shop<Rental2>>();
-        next.Import(released.Export().Single());
-        Assert.Equal((4, 8), (next.State.Rentals["a"].Address.Floor, next.State.Rentals["a"].Days));
+        Assert.Equal(300, moved.State.Rentals["a"].Cents);
+        Assert.DoesNotContain("Half", TextOf(moved.Export().Single()), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -95,9 +84,7 @@ public sealed class ExportTests
         var line = Given(Sorted) with { Format = 0 };
         var misspelt = Changed(line, "\"Stage\":\"Out\"", "\"Stge\":null");
 
-        Refused("no property $.Stge", () => new TestState<Inferred>().Import(misspelt));
         Refused("no property $.Stge", () => new TestState<Shop<Rental1>>().Import(misspelt));
-        new TestState<Inferred>().Import(Changed(line, "\"Cents\"", "\"Deleted\":null,\"Cents\""));
     }
 
     [Fact]
@@ -106,20 +93,6 @@ public sealed class ExportTests
         var line = RolledBack().Export().Single();
         line.Enums!["$.Stage"]["0"] = "Void";
         Refused("has Void", () => new TestState<Shop3>().Import(line));
-    }
-
-    [Fact]
-    public void A_repair_may_keep_a_null_that_a_command_has_stored()
-    {
-        var released = new TestState<Inferred>();
-        Step.Run(released, static shop => shop.Rentals["a"] = new(new("Ulm", null!), 2));
-        var line = Given(TextOf(released.Export().Single()));
-        released.Import(Changed(line, "Ulm", "Bonn"));
-        Refused("'City'", () => released.Import(Changed(line, "\"Ulm\"", "null")));
-
-        Refused("Fax", () => released.StartBeside<Shop<Rental1>>());
-        released.Import(Changed(line, "null", "\"\""));
-        Assert.Equal("", released.StartBeside<Shop<Rental1>>().State.Rentals["a"].Address.Fax);
     }
 
     private static TestState<Shop<Rental1>> RolledBack()

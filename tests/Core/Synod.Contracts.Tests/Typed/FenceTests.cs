@@ -8,7 +8,7 @@ namespace Synod.Contracts.Tests.Typed;
 public sealed class FenceTests
 {
     private readonly Replica _replica = new(members: 1);
-    private readonly TypedStateMachine _version;
+    private readonly ContractState _version;
 
     public FenceTests() => _version = _replica.Deploy(Version<Ledger<Entry<int>>>(), 0);
 

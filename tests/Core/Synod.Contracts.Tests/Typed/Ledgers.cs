@@ -12,8 +12,8 @@ internal static partial class Ledgers
     [ThreadStatic]
     private static Func<JsonNode, JsonNode>[]? s_upgrades;
 
-    public static TypedStateMachine Version<TState>(params Func<JsonNode, JsonNode>[] upgrades)
-        where TState : TypedStateMachine, new()
+    public static ContractState Version<TState>(params Func<JsonNode, JsonNode>[] upgrades)
+        where TState : ContractState, new()
     {
         s_upgrades = upgrades;
         var state = new TState();
@@ -24,19 +24,25 @@ internal static partial class Ledgers
     public static Upkeep.Step Put(object value, string key = "a") =>
         new(nameof(Put), work => work.Set(new(work.Schema.Formats[0].Table, key), value, work.Schema.Formats[0]));
 
-    public static void Store(this Replica replica, TypedStateMachine version, object value, string key = "a") =>
+    public static void Store(this Replica replica, ContractState version, object value, string key = "a") =>
         Assert.Null(replica.Execute(version, Put(value, key)).Error);
 
-    public static object? Load(this Replica replica, TypedStateMachine version)
+    public static object? Load(this Replica replica, ContractState version)
     {
         var format = version.Schema.Formats[0];
         var work = new UnitOfWork(replica.Rows, version, isReadOnly: true);
         return work.TryGet<object>(new(format.Table, "a"), format, out var value) ? value : null;
     }
 
-    public static TypedStateMachine Deploy(this Replica replica, TypedStateMachine version, params int[] members)
+    public static ContractState Deploy(this Replica replica, ContractState version, params int[] members)
     {
         Assert.All(members, member => Assert.Null(replica.Start(member, version)));
+        return version;
+    }
+
+    public static ContractState Move(this Replica replica, ContractState version)
+    {
+        Assert.Null(replica.RestartAll(version));
         return version;
     }
 
@@ -55,17 +61,6 @@ internal static partial class Ledgers
     public sealed class ArchivedLedger : Ledger<Entry<int>>
     {
         public Table<Entry<int>> Past => Table<Entry<int>>("past");
-    }
-
-    public sealed class OlderLedger<T>() : TypedStateMachine(LedgerJson.Default)
-        where T : notnull
-    {
-        public Table<T> Entries => Table<T>("entries", s_upgrades!);
-    }
-
-    public sealed class OlderTotal() : TypedStateMachine(LedgerJson.Default)
-    {
-        public Cell<int> Sum => Cell("a", 0);
     }
 
     public sealed class Total() : ContractState(LedgerJson.Default)

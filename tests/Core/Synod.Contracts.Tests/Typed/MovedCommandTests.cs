@@ -4,98 +4,71 @@ using Synod.Contracts.Typed;
 
 namespace Synod.Contracts.Tests.Typed;
 
+/// <summary>
+/// A version without the contract has counted six commands. The id of an order names its line and its extras. The
+/// recorded answers have the names of this class and its commands.
+/// </summary>
 public sealed partial class MovedCommandTests
 {
-    private interface ICounter
-    {
-        Cell<int> Count { get; }
-    }
+    private readonly Replica _replica = Replica.Recorded("commands", members: 1);
+    private readonly ContractState _moved;
+
+    public MovedCommandTests() => _moved = _replica.Move(new Moved());
 
     [Fact]
-    public void A_command_with_omitted_values_can_be_repeated_during_the_move_to_the_contract()
+    public void A_command_with_omitted_values_can_be_repeated_after_the_move()
     {
-        var old = new TestState<Older>();
-        Assert.Equal(1, old.Execute(new Increase(), "a"));
-        var moved = old.StartBeside<Moved>();
-        Assert.Equal(2, moved.Execute(new Increase(), "b"));
-
-        Assert.Equal(1, moved.Execute(new Increase(), "a"));
-        Assert.Equal(2, old.Execute(new Increase(), "b"));
-        Assert.Throws<RequestIdReusedException>(() => moved.Execute(new Increase("other"), "b"));
-    }
-
-    [Fact]
-    public void A_command_with_objects_and_calculations_can_be_repeated_during_the_move()
-    {
-        var old = new TestState<Older>();
-        var moved = old.StartBeside<Moved>();
-        var order = new Order([new(2, 50)], []);
-        Assert.Equal(1, old.Execute(order, "a"));
-        Assert.Equal(2, moved.Execute(order, "b"));
-
-        Assert.Equal(1, moved.Execute(order, "a"));
-        Assert.Equal(2, old.Execute(order, "b"));
-    }
-
-    [Fact]
-    public void Other_keys_make_another_command_during_the_move()
-    {
-        var old = new TestState<Older>();
-        var moved = old.StartBeside<Moved>();
-        old.Execute(new Order([], new() { ["tea"] = 1 }), "a");
-        moved.Execute(new Order([], new() { ["tea"] = 1 }), "b");
-        var other = new Order([], new() { ["tea"] = 1, ["rum"] = 9 });
-
-        Assert.Throws<RequestIdReusedException>(() => moved.Execute(other, "a"));
-        Assert.Throws<RequestIdReusedException>(() => old.Execute(other, "b"));
+        Assert.Equal(new Attempt(1, null), Execute(new Increase(), "omitted"));
+        Assert.Equal(new Attempt(7, null), Execute(new Increase(), "new"));
+        Assert.IsType<RequestIdReusedException>(Execute(new Increase("other"), "new").Error);
     }
 
     [Theory]
-    [InlineData("tea", "tea rum", 0)]
-    [InlineData("", "tea", 0)]
-    [InlineData("tea rum", "tea", 1)]
-    [InlineData("tea", "rum", 1)]
-    public void Other_keys_make_another_command_than_one_of_the_release_0_4_0(string kept, string other, int lines)
+    [InlineData("line", 2, "line tea")]
+    [InlineData("tea", 3, "tea rum")]
+    [InlineData("empty", 4, "tea")]
+    [InlineData("line tea rum", 5, "line tea")]
+    [InlineData("line tea", 6, "line rum")]
+    public void An_order_can_be_repeated_after_the_move_but_not_with_other_keys(string id, int answer, string other)
     {
-        var replica = new Replica(members: 1);
-        var old = replica.Deploy(new Older(), 0);
-        Repeat(old, kept);
-        var key = new RowKey(RowKey.Answers, "a");
-        var row = replica.Rows.Find(key)!;
-        var note = AnswerNote.Read(row.Json.AsMemory(Array.IndexOf(row.Json, (byte)0, sizeof(uint)) + 1));
-        var released = row with { Json = row.Json[..^(1 + (2 * sizeof(uint) * note.Objects!.Length))] };
-        replica.Execute(old, new Upkeep.Step("Remove the objects from the note", work => work.Put(key, released)));
-        Assert.IsType<RequestIdReusedException>(Repeat(old, other).Error);
+        AssertRecognized();
+        GiveFormat7(id);
+        AssertRecognized();
 
-        var moved = replica.Deploy(new Moved(), 0);
-
-        Assert.IsType<RequestIdReusedException>(Repeat(moved, other).Error);
-        Assert.Equal(new Attempt(1, null), Repeat(moved, kept));
-
-        Attempt Repeat(TypedStateMachine version, string keys)
+        void AssertRecognized()
         {
-            var extras = keys.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            var order = new Order(
-                [.. Enumerable.Repeat(new Line(2, 50), lines)], extras.ToDictionary(static key => key, static _ => 1));
-            return replica.Execute(version, new StoredCommand<TypedStateMachine>(version.Json, order, "a"));
+            Assert.Equal(new Attempt(answer, null), Execute(OrderOf(id), id));
+            Assert.IsType<RequestIdReusedException>(Execute(OrderOf(other), id).Error);
         }
     }
 
-    private sealed class Older() : TypedStateMachine(OmittingJson.Default), ICounter
+    private static Order OrderOf(string words) => new(
+        words.StartsWith("line", StringComparison.Ordinal) ? [new(2, 50)] : [],
+        words.Split(' ').Except(["line", "empty"]).ToDictionary(static key => key, static _ => 1));
+
+    private Attempt Execute(ICommand<Moved> command, string id) =>
+        _replica.Execute(_moved, new StoredCommand<Moved>(_moved.Json, command, id));
+
+    /// <summary>A note of that format ends before the objects.</summary>
+    private void GiveFormat7(string id)
     {
-        public Cell<int> Count => Cell("count", 0);
+        var key = new RowKey(RowKey.Answers, id);
+        var row = _replica.Rows.Find(key)!;
+        var note = AnswerNote.Read(row.Json.AsMemory(Array.IndexOf(row.Json, (byte)0, sizeof(uint)) + 1));
+        var shorter = row with { Json = row.Json[..^(1 + (2 * sizeof(uint) * note.Objects!.Length))] };
+        _replica.Execute(_moved, new Upkeep.Step(nameof(GiveFormat7), work => work.Put(key, shorter)));
     }
 
-    private sealed class Moved() : ContractState(OmittingJson.Default), ICounter
+    private sealed class Moved() : ContractState(OmittingJson.Default)
     {
         public Cell<int> Count => Cell("count", 0);
     }
 
     private sealed record Increase(
         string? Note = null, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Extra = 0)
-        : ICommand<TypedStateMachine, int>
+        : ICommand<Moved, int>
     {
-        public int Apply(TypedStateMachine state) => ++((ICounter)state).Count.Value;
+        public int Apply(Moved state) => ++state.Count.Value;
     }
 
     private sealed record Line(int Count, int Price) : OpenRecord
@@ -103,9 +76,9 @@ public sealed partial class MovedCommandTests
         public int Total => Count * Price;
     }
 
-    private sealed record Order(List<Line> Lines, Dictionary<string, int> Extras) : ICommand<TypedStateMachine, int>
+    private sealed record Order(List<Line> Lines, Dictionary<string, int> Extras) : ICommand<Moved, int>
     {
-        public int Apply(TypedStateMachine state) => ++((ICounter)state).Count.Value;
+        public int Apply(Moved state) => ++state.Count.Value;
     }
 
     [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

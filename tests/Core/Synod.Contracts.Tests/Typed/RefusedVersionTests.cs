@@ -36,21 +36,4 @@ public sealed class RefusedVersionTests
         _replica.Store(old, new Entry<int>(1));
         Assert.Null(_replica.Start(0, next));
     }
-
-    [Theory]
-    [InlineData(true), InlineData(false)]
-    public void An_inner_index_waits_for_a_member_that_can_run_an_earlier_release(bool hasRegistered)
-    {
-        var old = _replica.Deploy(Version<OlderLedger<Entry<Money>>>(), hasRegistered ? [0, 1] : [0]);
-        _replica.Store(old, new Entry<Money>(new(1, "EUR")));
-        var next = Version<IndexedLedger>();
-
-        Assert.Contains("on all members", _replica.Start(0, next), StringComparison.Ordinal);
-        _replica.Deploy(next, 1, 0);
-    }
-
-    private sealed class IndexedLedger : Ledger<Entry<Money>>
-    {
-        public TableIndex<Entry<Money>> ByCurrency => Entries.Index("Cents.Currency");
-    }
 }

@@ -5,19 +5,19 @@ using Synod.Contracts.Typed;
 namespace Synod.Contracts.Tests.Typed;
 
 /// <summary>Runs a function as a command, so that a test needs no class for each one.</summary>
-internal sealed record Step : ICommand<TypedStateMachine, int>
+internal sealed record Step : ICommand<ContractState, int>
 {
     [ThreadStatic]
-    private static Action<TypedStateMachine>? s_action;
+    private static Action<ContractState>? s_action;
 
     public static void Run<T>(TestState<T> state, Action<T> action)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         s_action = machine => action((T)machine);
         state.Execute(new Step());
     }
 
-    public int Apply(TypedStateMachine state)
+    public int Apply(ContractState state)
     {
         s_action!(state);
         return 0;
@@ -78,11 +78,6 @@ internal sealed record Rental3(Address3 Address, decimal Euros, Stage2 Stage = S
     public List<Payment2> Payments { get; init; } = [];
 
     public DateOnly Reminded { get; private set; }
-}
-
-internal sealed class Inferred() : TypedStateMachine(RentalJson.Default)
-{
-    public Table<Rental1> Rentals => Table<Rental1>("rentals");
 }
 
 internal class Shop<T>() : ContractState(RentalJson.Default)

@@ -96,7 +96,7 @@ public sealed partial class SharedClassTests
     private static List<ExportedRow> ExportOfBackup(Rows rows) => [.. new RowExport(new UntypedState(), rows).All()];
 
     private static T Imported<T>(List<ExportedRow> export)
-        where T : TypedStateMachine, new()
+        where T : ContractState, new()
     {
         var fresh = new TestState<T>();
         export.ForEach(fresh.Import);

@@ -138,9 +138,9 @@ internal sealed class TypedSuite : Suite
     }
 }
 
-internal sealed record Order(string Customer, int Code, DateTimeOffset Until);
+internal sealed record Order(string Customer, int Code, DateTimeOffset Until) : OpenRecord;
 
-internal sealed class Shop() : TypedStateMachine(ShopJson.Default)
+internal sealed class Shop() : ContractState(ShopJson.Default)
 {
     public Cell<int> Commands => Cell("commands", 0);
 
@@ -157,7 +157,7 @@ internal sealed class ShopCommand(Func<Shop, bool> succeeds) : IWork
 {
     public string Name => nameof(ShopCommand);
 
-    public object? Run(TypedStateMachine machine, UnitOfWork work)
+    public object? Run(ContractState machine, UnitOfWork work)
     {
         var shop = (Shop)machine.With(work);
         Check.That(succeeds(shop));

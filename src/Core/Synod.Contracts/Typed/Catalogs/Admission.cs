@@ -25,6 +25,9 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
     /// <summary>Whether the cluster has not admitted this version before.</summary>
     public bool IsNew => !IsRecorded(tables, rows);
 
+    /// <summary>Whether it takes over tables from a version without the contract.</summary>
+    public bool IsMove { get; private set; }
+
     /// <summary>Whether this member was admitted with this version. Nothing takes it out of service then.</summary>
     public bool IsRunning => _before is { IsRefused: false } && ChecksumOf(_before.Tables) == _checksum && !IsNew;
 
@@ -44,8 +47,10 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         var first = new Admission(Array.FindAll(released, static table => table.HasContract), Rows.Empty, alone);
         first.Decide();
         first.Records.AddRange(released.Select(static table => FormatRow(table.Name, table.Version)));
-        first.Records.Add((new(RowKey.Instances, alone.Self), ShapeJson.RowOf(new InstanceShape(released, [], 0))));
-        var second = new Admission(tables, first.Result(), alone with { Self = "next" });
+        var instance = new InstanceShape(released, [], 0);
+        first.Records.Add((new(RowKey.Instances, alone.Self), ShapeJson.RowOf(instance)));
+        // A version without the contract does not run beside its successor.
+        var second = new Admission(tables, first.Result(), instance.HasContract ? alone with { Self = "next" } : alone);
         second.Decide();
         return second.Problems;
     }
@@ -57,6 +62,14 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
     {
         var isRunning = IsRunning;
         var isNew = IsNew;
+        if (!isRunning && !Running.All(static shape => shape.HasContract))
+        {
+            Problems.Add(
+                $"another member has last run a version without {nameof(ContractState)}. Stop all members, and start "
+                + "each one with this version, or remove it. An application that may not stop moves to the contract "
+                + "on Synod 0.5.0 first.");
+            return;
+        }
         foreach (var table in tables)
         {
             var agreed = AgreedWith(table, isRunning);
@@ -93,6 +106,7 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         var shapes = earlier.ConvertAll(static each => each.Shape);
         var move = new ContractMove(table, shapes, catalog is null && HasUndescribedRows(table));
         var isMove = earlier.Count > 0 || (catalog is null && RowsOf(table).Any());
+        IsMove |= isMove;
         var movedSince = catalog?.MovedSince ?? earlier.Min(static each => (ulong?)each.Stamp);
         catalog = isMove ? move.Into(catalog, written) with { MovedSince = movedSince } : catalog;
         catalog ??= Catalog.Begin(table).UpTo(agreed);
@@ -111,34 +125,8 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
             change.Return(catalog);
         }
         Records.AddRange(catalog.RowsFor(table.Name));
-        return
-        [
-            .. move.Problems, .. change.Problems, .. ProblemsOfInnerIndexes(table, isMove),
-            .. ProblemsOfInnerRows(table),
-        ];
+        return [.. move.Problems, .. change.Problems];
     }
-
-    /// <summary>
-    /// A declared answer has its rows in the own format. A member without the contract and without that declaration
-    /// would read them in the old format of their table.
-    /// </summary>
-    private IEnumerable<string> ProblemsOfInnerRows(TableShape answers) =>
-        from other in answers.IsOfAnswers ? Running : []
-        where other.Find(answers.Name) is null
-        from table in tables
-        where other.Find(table.Name) is { HasContract: false } old && old.Version < table.Version
-        where table.Values.IntersectBy(answers.Values.Select(static each => each.Source), static each => each.Source)
-            .Any(static shared => shared.Source is not null)
-        select $"it has a record of {table.Name}, which gets an upgrade, but a running version lacks "
-            + $"{nameof(ContractState)}. Add that upgrade in the next deployment.";
-
-    /// <summary>A member without the contract can run a release of Synod that cannot keep such an index.</summary>
-    private IEnumerable<string> ProblemsOfInnerIndexes(TableShape table, bool isMove) =>
-        from path in table.Indexed ?? []
-        where RowPath.ParentOf(path) != RowPath.Root
-        where Running.Any(static shape => !Array.TrueForAll(shape.Tables, static each => each.HasContract))
-            || (isMove && members.All.Any(member => member != members.Self && InstanceShape.Of(member, rows) is null))
-        select $"the index on {RowPath.Shown(path)} needs {nameof(ContractState)} on all members. Add it later.";
 
     /// <summary>The newest format that rows can have.</summary>
     private int WrittenVersionOf(TableShape table) => Math.Max(

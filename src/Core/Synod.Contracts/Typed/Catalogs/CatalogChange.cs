@@ -160,7 +160,7 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
         }
     }
 
-    /// <summary>A member can be several versions behind the catalog, or lack the contract.</summary>
+    /// <summary>A member can be several versions behind the catalog.</summary>
     private void CheckRunning(Catalog before, List<ValueShape[]> formats)
     {
         foreach (var other in running.Where(each => each.Version <= before.Upgrades.Length && Problems.Count == 0))
@@ -169,13 +169,8 @@ internal sealed class CatalogChange(TableShape own, IReadOnlyList<TableShape> ru
             var known = recorded.Select(static value => value.Path);
             var added = formats[other.Version].ExceptBy(known, static value => value.Path);
             Problems.AddRange(FormatRules.NotCarriedBy(other.Values, added).Select(static name =>
-                $"{name} is new, but a running version lacks {nameof(ContractState)} or {nameof(OpenRecord)}. Finish "
-                + "a deployment with those first."));
-            // A shape without the contract does not tell a writer which values its version can read.
-            var wider = other.HasContract ? [] : FormatRules.Widened(recorded, formats[other.Version]);
-            Problems.AddRange(wider.Select(static name =>
-                $"{name} allows new values, but a running version lacks {nameof(ContractState)}. Finish a deployment "
-                + "with that first."));
+                $"{name} is new, but a running version lacks {nameof(OpenRecord)}. Finish a deployment with that "
+                + "first."));
         }
     }
 

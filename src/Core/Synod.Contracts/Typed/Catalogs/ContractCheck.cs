@@ -12,10 +12,6 @@ internal static class ContractCheck
                from problem in ProblemsOf([.. same], json).Distinct()
                select $"{same.Key}: {problem}",
         ];
-        if (!declared.Any())
-        {
-            problems.Add("The state has no table or cell. Declare each one as a property.");
-        }
         if (json.Options is not { ReferenceHandler: null, DictionaryKeyPolicy: null })
         {
             problems.Add("A ReferenceHandler or a DictionaryKeyPolicy would change rows. Remove it from the context.");

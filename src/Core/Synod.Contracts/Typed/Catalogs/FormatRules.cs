@@ -24,18 +24,6 @@ internal static class FormatRules
         where each.Value.Type != ValueShape.Subtype && !each.Owner.IsOpen
         select RowPath.Shown(each.Value.Path);
 
-    /// <summary>The places that allow more values than before, in a format without other problems.</summary>
-    public static IEnumerable<string> Widened(ValueShape[] recorded, ValueShape[] own)
-    {
-        var subtypes = Missing(own, recorded).Select(static each => each.Value)
-            .Where(static value => value.Type == ValueShape.Subtype);
-        var others = from old in recorded
-                     join now in own on old.Path equals now.Path
-                     where now.Type != old.Type || now.Detail != old.Detail || now.Members?.Length > old.Members?.Length
-                     select now;
-        return subtypes.Concat(others).Select(static value => RowPath.Shown(value.Path));
-    }
-
     /// <summary>Null if each recorded member of an enum keeps its meaning.</summary>
     public static string? ProblemOfEnum(ValueShape recorded, ValueShape own)
     {

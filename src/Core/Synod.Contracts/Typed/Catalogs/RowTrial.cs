@@ -20,7 +20,7 @@ internal sealed class RowTrial
 
     private string? FindProblem(UnitOfWork work, Rows rows, bool isNew)
     {
-        var codec = new ContractCodec(rows, work.Json) { IsTrial = true };
+        var codec = new RowCodec(rows, work.Json) { IsTrial = true };
         RowKey tried = default;
         try
         {
@@ -98,7 +98,7 @@ internal sealed class RowTrial
     }
 
     /// <summary>The index is built after the admission, when a rollback may no longer be possible.</summary>
-    private void RequireUniqueValues(DeclaredIndex index, Rows rows, ContractCodec codec, StateJson json)
+    private void RequireUniqueValues(DeclaredIndex index, Rows rows, RowCodec codec, StateJson json)
     {
         if (index.ExistsIn(rows) && !index.MisfitsIn(rows).Any())
         {
@@ -141,7 +141,7 @@ internal sealed class RowTrial
         {
             if (each.UnknownNames.Find(static name => !PropertyRemoval.IsHidden(name)) is { } unknown)
             {
-                throw ContractCodec.Unreadable(key, new(MismatchKind.Unknown, each.Layout.Shape, unknown));
+                throw RowCodec.Unreadable(key, new(MismatchKind.Unknown, each.Layout.Shape, unknown));
             }
         }
     }

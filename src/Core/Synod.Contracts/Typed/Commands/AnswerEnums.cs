@@ -12,7 +12,7 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
         note.Meanings.AddRange(ValuesIn(answer, trustsCatalogs: false).SelectMany(NamesOf).Distinct());
 
     /// <summary>The values that neither a catalog guards nor a conversion sets.</summary>
-    public List<StoredEnum> UnguardedIn(byte[] answer) => ValuesIn(answer, work.Json.HasContract);
+    public List<StoredEnum> UnguardedIn(byte[] answer) => ValuesIn(answer, trustsCatalogs: true);
 
     /// <returns>Whether the note has the names of all unguarded values.</returns>
     /// <exception cref="StateFormatException">A number had another name.</exception>
@@ -24,7 +24,7 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
         if (own.Any(names => kept.Contains(names.Key) && !names.Intersect(kept[names.Key]).Any()))
         {
             throw new StateFormatException(
-                $"{type.Name} cannot be read from {what}: an enum in it has changed.{IAnswers.Remedy}");
+                $"{type.Name} cannot be read from {what}: an enum in it has changed.{KeptAnswers.Remedy}");
         }
         return UnguardedIn(answer).SelectMany(NamesOf).All(name => kept.Contains(name.Value));
     }
@@ -76,7 +76,7 @@ internal sealed class AnswerEnums(UnitOfWork work, Type type, AnswerNote note)
             var functions = UpgradesOf(format).Where(static upgrade => upgrade.IsFunction).ToList();
             return functions is [] ? null : functions.Aggregate(part.DeepClone(), WithoutConverted);
         });
-        var values = work.Json.Stored.EnumsOf(rest, type, 0);
+        var values = work.Json.Stored.EnumsOf(rest, type);
         var parts = values is [] ? [] : formats.PartsOf(rest, note);
         // The items of a list have one path, and a second pass could rename a value again.
         foreach (var (format, start) in parts.Select(static part => (part.Format, StartOf(part.Place))).Distinct())

@@ -81,15 +81,11 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
     }
 
     /// <summary>
-    /// With the contract, a format without upgrades still has its recorded defaults. An answer from before such a
-    /// declaration has the formats of the rows inside it.
+    /// A format without upgrades still has its recorded defaults. An answer from before such a declaration has the
+    /// formats of the rows inside it.
     /// </summary>
-    private RowFormat[] FormatsFor(AnswerNote? note)
-    {
-        var hasContract = json.HasContract;
-        return Array.FindAll(schema.Formats, each => each.Version > 0 || note?.Names(each) == true
-            || (hasContract && (note is null || each.Table != RowKey.Answers)));
-    }
+    private RowFormat[] FormatsFor(AnswerNote? note) => Array.FindAll(
+        schema.Formats, each => each.Version > 0 || note is null || note.Names(each) || !IsOfAnswers(each));
 
     /// <summary>The upgrade of an object also converts what is inside, so only the outermost parts count.</summary>
     /// <remarks>Among the formats of a type, the kept one comes first. Another would repeat its upgrades.</remarks>
@@ -99,13 +95,13 @@ internal readonly struct AnswerFormats(StateSchema schema, StateJson json, Type 
         {
             return [];
         }
-        var shapes = json.Shapes;
+        var types = json; // A lambda cannot capture a parameter of a struct.
         var places = JsonPlace.AllOf(json.Stored.Parse(answer), json.ContractOf(type), static _ => true);
         List<(RowFormat Format, JsonPlace Place)> parts = [];
         foreach (var place in Enumerable.Reverse(places))
         {
             var format = formats.Where(each => each.Type == place.Declared.Type
-                    && (each.Table == RowKey.Answers || shapes.Of(each.Type)[0].Type == ValueShape.Object))
+                    && (IsOfAnswers(each) || types.PlainTypeOf(each.Type).Values[0].Type == ValueShape.Object))
                 .OrderBy(each => note?.Names(each) != true)
                 .ThenBy(static each => each.Table != RowKey.Answers).ThenBy(static each => each.Version == 0)
                 .FirstOrDefault();

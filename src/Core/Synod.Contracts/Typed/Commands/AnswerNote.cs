@@ -12,7 +12,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Shape">The checksum of its shape.</param>
 /// <param name="Values">Checksums of the paths and values in it. The values themselves could be secret.</param>
 /// <param name="AnswerPaths">Checksums of the paths in the shape of the answer.</param>
-/// <param name="Versions">The formats in the answer. Without the contract, it omits tables at version 0.</param>
+/// <param name="Versions">The formats in the answer. A note from before the contract omits those at 0.</param>
 internal sealed record AnswerNote(
     string Command, uint Shape, List<(uint Path, uint Value)> Values, uint[] AnswerPaths,
     List<(string Format, uint Version)> Versions)
@@ -23,14 +23,14 @@ internal sealed record AnswerNote(
     private static readonly ConditionalWeakTable<Type, string> s_names = [];
     private static readonly ConditionalWeakTable<ValueShape[], Paths> s_paths = [];
 
-    /// <summary>Checksums of the paths that the answer does not store. A note of 0.3.0 lacks them.</summary>
+    /// <summary>Checksums of the paths that a state without the contract has calculated. Format 6 lacks them.</summary>
     public uint[]? CalculatedPaths { get; private set; }
 
-    /// <summary>Checksums of the command's dictionaries and optional objects. A note of 0.4.0 lacks them.</summary>
+    /// <summary>Checksums of the command's dictionaries and optional objects. Format 7 lacks them.</summary>
     public (uint Path, uint Value)[]? Objects { get; private set; }
 
     /// <summary>
-    /// The checksums of <see cref="AnswerEnums"/> and <see cref="AnswerUnits"/>. A note of 0.4.0 lacks them.
+    /// The checksums of <see cref="AnswerEnums"/> and <see cref="AnswerUnits"/>. Format 7 lacks them.
     /// </summary>
     public List<(uint Value, uint Name)> Meanings { get; } = [];
 
@@ -43,11 +43,11 @@ internal sealed record AnswerNote(
 
     public static AnswerNote Of(Type command, byte[] bytes, Type answer, StateJson json)
     {
-        var paths = s_paths.GetValue(json.Shapes.Of(answer), static shape => new(shape));
+        var paths = s_paths.GetValue(json.PlainTypeOf(answer).Values, static shape => new(shape));
         var name = s_names.GetValue(command, static type => $"{type.FullName}, {type.Assembly.GetName().Name}");
-        return new(name, json.Shapes.OutlineChecksumOf(command), ValuesIn(bytes), paths.First, [])
+        return new(name, json.PlainTypeOf(command).Checksum, ValuesIn(bytes), paths.First, [])
         {
-            CalculatedPaths = paths.Calculated,
+            CalculatedPaths = [],
             Objects = [.. ObjectsIn(bytes, command, json)],
         };
     }
@@ -140,24 +140,24 @@ internal sealed record AnswerNote(
 
     /// <summary>
     /// Whether a command is this one after a change of its class. The two agree in the properties that both have, and
-    /// the others are added or renamed. A class with another name counts only if this program lacks the stored one.
+    /// the others are added, renamed or converted. A class with another name counts only if this program lacks the
+    /// stored one, and its values are the same. Both notes must have <see cref="Objects"/>.
     /// </summary>
     /// <param name="now">The note of the repeated command.</param>
     /// <param name="commands">The interface of the commands of the state.</param>
-    /// <param name="mayConvert">Whether the others can also be converted, if the class has kept its name.</param>
-    public bool IsOtherVersionOf(AnswerNote now, Type commands, bool mayConvert)
+    public bool IsOtherVersionOf(AnswerNote now, Type commands)
     {
         // Where trimming hides the own class from the search, it could also hide the stored one.
         if (Command == now.Command ? Shape == now.Shape : IsCommand(Command) || !IsCommand(now.Command))
         {
             return false;
         }
-        if (Objects?.Any(kept => now.Objects!.Any(each => each.Path == kept.Path && each != kept)) == true)
+        if (Objects!.Any(kept => now.Objects!.Any(each => each.Path == kept.Path && each != kept)))
         {
             return false;
         }
         var (own, others) = (Values.Except(now.Values).ToList(), now.Values.Except(Values).ToList());
-        if (mayConvert && Objects is not null && ClassName == now.ClassName)
+        if (ClassName == now.ClassName)
         {
             return !own.Exists(each => others.Exists(other => other.Path == each.Path));
         }
@@ -178,7 +178,8 @@ internal sealed record AnswerNote(
     private static IEnumerable<(uint Path, uint Value)> ObjectsIn(byte[] bytes, Type command, StateJson json)
     {
         JsonNode? root = null;
-        foreach (var place in s_paths.GetValue(json.Shapes.Of(command), static shape => new(shape)).Objects)
+        var paths = s_paths.GetValue(json.PlainTypeOf(command).Values, static shape => new(shape));
+        foreach (var place in paths.Objects)
         {
             root ??= RowText.Parse(bytes)!;
             var objects = RowPath.Find(root, place.Path).OfType<JsonObject>().ToList();
@@ -229,11 +230,9 @@ internal sealed record AnswerNote(
     {
         public uint[] First { get; } = [.. shape.Skip(1).Take(ItemsMax).Select(static each => ChecksumOf(each.Path))];
 
-        public uint[] Calculated { get; } = [.. from each in shape where !each.IsData select ChecksumOf(each.Path)];
-
         public ValueShape[] Objects { get; } = [.. shape.Skip(1).Where(IsOptionalObjectOrMap).Take(ItemsMax)];
 
         private static bool IsOptionalObjectOrMap(ValueShape each) =>
-            each.IsData && each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false };
+            each is { Kind: ValueShape.Map } or { Kind: ValueShape.Object, IsNeverNull: false };
     }
 }

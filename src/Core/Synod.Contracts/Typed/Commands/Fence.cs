@@ -64,6 +64,6 @@ internal sealed class Fence
 
         public Fence Fence => fence;
 
-        public object? Run(TypedStateMachine machine, UnitOfWork work) => command?.Run(machine, work);
+        public object? Run(ContractState machine, UnitOfWork work) => command?.Run(machine, work);
     }
 }

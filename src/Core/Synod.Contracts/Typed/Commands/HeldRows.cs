@@ -1,11 +1,14 @@
 using System.Runtime.InteropServices;
+using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
 
 /// <summary>The objects that a command has. It may change them in place, so each is written again.</summary>
 /// <param name="before">The state before the command.</param>
 /// <param name="json">Has the types.</param>
-internal abstract class HeldRows(Rows before, StateJson json)
+/// <param name="codec">Reads and writes the rows.</param>
+/// <param name="depend">Makes the command depend on a row.</param>
+internal sealed class HeldRows(Rows before, StateJson json, RowCodec codec, Func<RowKey, Row?> depend)
 {
     /// <summary>Null for a removed row.</summary>
     private readonly SortedDictionary<RowKey, Held?> _held = [];
@@ -16,16 +19,14 @@ internal abstract class HeldRows(Rows before, StateJson json)
     /// <summary>One for each index that the command has searched.</summary>
     private List<IndexFollower>? _followers;
 
+    /// <summary>The rows with unknown properties that a new object has replaced.</summary>
+    private SortedDictionary<RowKey, OpenRecord>? _replaced;
+
     /// <summary>The number of touched rows whose keys <see cref="_present"/> has.</summary>
     private int _listed;
     private Rows _present = before;
 
     public List<(RowKey Key, Row? Row)> OwnRows { get; } = [];
-
-    /// <summary>The rows that are stored with the command only because they lack a varying default.</summary>
-    public List<IncompleteRow>? Completed { get; protected set; }
-
-    protected StateJson Json => json;
 
     /// <summary>Whether the key has a value; null if the command has not touched it.</summary>
     public bool? Has(RowKey key) => _held.TryGetValue(key, out var held) ? held is not null : null;
@@ -33,10 +34,10 @@ internal abstract class HeldRows(Rows before, StateJson json)
     public object? ValueOf(RowKey key) => _held.GetValueOrDefault(key)?.Value;
 
     /// <exception cref="StateFormatException">The row cannot be read without loss.</exception>
-    public abstract object? Load(RowKey key, RowFormat format, Row row);
+    public object? Load(RowKey key, RowFormat format, Row row) => Hold(key, format, codec.ValueOf(key, row, format));
 
     /// <summary>Gives the command a value, which is stored only if the command changes it.</summary>
-    public virtual object? Hold(RowKey key, RowFormat format, object? value)
+    public object? Hold(RowKey key, RowFormat format, object? value)
     {
         _held[key] = new Held(value!, format, json.Write(value, format.Type), IsRemoved: Has(key) == false);
         foreach (var follower in CollectionsMarshal.AsSpan(_followers))
@@ -56,8 +57,17 @@ internal abstract class HeldRows(Rows before, StateJson json)
     /// <param name="value">Its new value.</param>
     /// <param name="format">The format of its table.</param>
     /// <param name="stored">The row before the command.</param>
-    public virtual void Set(RowKey key, object value, RowFormat format, Row? stored)
+    public void Set(RowKey key, object value, RowFormat format, Row? stored)
     {
+        if (value is not OpenRecord { Unknown: null } || Has(key) == false)
+        {
+            _replaced?.Remove(key);
+        }
+        else if (PresentValue(key, format, stored) is OpenRecord { Unknown.Count: > 0 } present)
+        {
+            _replaced ??= [];
+            _replaced[key] = present;
+        }
         _held[key] = new Held(value, format, null);
         _touched.Add(key);
     }
@@ -92,29 +102,59 @@ internal abstract class HeldRows(Rows before, StateJson json)
         return _present;
     }
 
-    /// <summary>The JSON of a value when the command got it; null if the command has set or removed it.</summary>
-    protected byte[]? JsonBefore(RowKey key) => _held[key]?.Before;
-
-    /// <summary>The changed rows with their JSON. A removed one has no object.</summary>
-    protected List<(RowKey Key, Held? Held, byte[] Json)> Changed()
+    /// <summary>The changed rows; null for a removed one.</summary>
+    /// <exception cref="StateFormatException">A value breaks its type, or a member could not read it.</exception>
+    public List<(RowKey Key, Row? Row)> Changes()
     {
-        List<(RowKey Key, Held? Held, byte[] Json)> changed = [];
+        List<(RowKey Key, Row? Row)> changes = [];
         foreach (var (key, held) in _held)
         {
             if (held is null)
             {
-                changed.Add((key, null, []));
+                changes.Add((key, null));
             }
-            else if (json.Write(held.Value, held.Format.Type) is var bytes && !bytes.SequenceEqual(held.Before))
+            else if (json.Write(held.Value, held.Format.Type) is var own && !own.SequenceEqual(held.Before))
             {
-                changed.Add((key, held, bytes));
+                changes.Add((key, RowOf(key, held, own)));
             }
             else if (held.IsRemoved)
             {
-                changed.Add((key, null, []));
+                changes.Add((key, null));
             }
         }
-        return changed;
+        changes.AddRange(OwnRows);
+        return changes;
+    }
+
+    private object? PresentValue(RowKey key, RowFormat format, Row? stored) =>
+        Has(key) is null && stored is not null ? codec.ValueOf(key, stored, format) : ValueOf(key);
+
+    private Row RowOf(RowKey key, Held held, byte[] own)
+    {
+        var format = held.Format;
+        var row = codec.Write(key, format, _replaced?.GetValueOrDefault(key) is { } old ? Merged(held, own, old) : own);
+        // An index expects neither a late row without a recorded default, nor a late row of an old format.
+        depend(Catalog.KeyOf(format.Name));
+        if (row.Upgrades < format.Version)
+        {
+            depend(new(RowKey.Formats, format.Name));
+        }
+        return row;
+    }
+
+    /// <summary>A row that becomes another subtype keeps only the properties of the base type.</summary>
+    private byte[] Merged(Held held, byte[] own, OpenRecord replaced)
+    {
+        var members = RowText.Parse(own)!.AsObject();
+        var isSameType = held.Value.GetType() == replaced.GetType();
+        foreach (var (name, value) in replaced.Unknown!)
+        {
+            if (isSameType || codec.RulesOf(held.Format).Recorded.Has(name))
+            {
+                members.TryAdd(name, JsonNode.Parse(value.GetRawText()));
+            }
+        }
+        return RowText.BytesOf(members);
     }
 
     /// <summary>Writes only the rows again whose values in the index can have changed since its last scan.</summary>
@@ -151,7 +191,7 @@ internal abstract class HeldRows(Rows before, StateJson json)
     private void WriteAgain(RowKey key)
     {
         var held = _held[key]!;
-        var bytes = json.WriteWithNulls(held.Value, held.Format.Type);
+        var bytes = json.Write(held.Value, held.Format.Type);
         if (!bytes.AsSpan().SequenceEqual(_present.Find(key)?.Json))
         {
             _present = _present.With(key, new Row(bytes, held.Format.Version));
@@ -163,5 +203,5 @@ internal abstract class HeldRows(Rows before, StateJson json)
     /// <param name="Format">The format of its table.</param>
     /// <param name="Before">Its JSON when the command got it; null if the command has set it.</param>
     /// <param name="IsRemoved">Whether it is the initial value of a cell that the command has reset.</param>
-    protected sealed record Held(object Value, RowFormat Format, byte[]? Before, bool IsRemoved = false);
+    private sealed record Held(object Value, RowFormat Format, byte[]? Before, bool IsRemoved = false);
 }

@@ -1,7 +1,7 @@
 namespace Synod.Contracts.Typed;
 
 /// <summary>Any command of a state. Implement <see cref="ICommand{TState, TAnswer}"/>.</summary>
-/// <typeparam name="TState">The <see cref="TypedStateMachine"/>.</typeparam>
+/// <typeparam name="TState">The <see cref="ContractState"/>.</typeparam>
 public interface ICommand<in TState>
 {
     internal Type AnswerType { get; }
@@ -9,7 +9,7 @@ public interface ICommand<in TState>
     internal object? Run(TState state);
 }
 
-/// <summary>A change of a <see cref="TypedStateMachine"/>, usually a record.</summary>
+/// <summary>A change of a <see cref="ContractState"/>, usually a record.</summary>
 /// <typeparam name="TState">The state machine.</typeparam>
 /// <typeparam name="TAnswer">What the caller gets.</typeparam>
 public interface ICommand<in TState, out TAnswer> : ICommand<TState>

@@ -5,11 +5,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Command">The class of a command.</param>
 /// <param name="Answer">The type of its answer.</param>
 /// <param name="All">The interface of all commands of its state.</param>
-internal readonly record struct CommandTypes(Type Command, Type Answer, Type All)
-{
-    public IAnswers AnswersIn(UnitOfWork work) =>
-        work.Json.HasContract ? new ContractAnswers(work, Answer) : new InferredAnswers(work, Answer);
-}
+internal readonly record struct CommandTypes(Type Command, Type Answer, Type All);
 
 /// <summary>A command as it was at the call. Each attempt gets a new copy, because Apply may change it.</summary>
 /// <typeparam name="TState">The state machine.</typeparam>
@@ -43,7 +39,7 @@ internal sealed class StoredCommand<TState> : IWork
 
     public IdentifiedCommand? Identified { get; }
 
-    public object? Run(TypedStateMachine machine, UnitOfWork work) =>
+    public object? Run(ContractState machine, UnitOfWork work) =>
         ((ICommand<TState>)_json.Read(_bytes, _type)!).Run((TState)(object)machine.With(work));
 
     private static bool IsAsync(Type type) =>

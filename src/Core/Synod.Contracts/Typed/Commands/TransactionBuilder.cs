@@ -3,11 +3,7 @@ using System.Globalization;
 namespace Synod.Contracts.Typed;
 
 /// <summary>What a command has returned or thrown. It holds only if its transaction is committed.</summary>
-internal readonly record struct Attempt(object? Answer, Exception? Error)
-{
-    /// <summary>If set, the command is not done. This work takes its place in the next transaction.</summary>
-    public IWork? Next { get; init; }
-}
+internal readonly record struct Attempt(object? Answer, Exception? Error);
 
 /// <summary>What the members of the cluster allow a writer.</summary>
 /// <param name="BytesMax">The lowest limit for <see cref="Rows.Bytes"/>.</param>
@@ -31,7 +27,7 @@ internal interface IWork
     /// <summary>Null without a lock. A repetition and a refusal pass it too, since they report the state.</summary>
     Fence? Fence => null;
 
-    object? Run(TypedStateMachine machine, UnitOfWork work);
+    object? Run(ContractState machine, UnitOfWork work);
 }
 
 /// <summary>A command would take the state above its limit. The caller gets a <c>SynodException</c> for it.</summary>
@@ -43,7 +39,7 @@ internal sealed class StateFullException(string message) : InvalidOperationExcep
 
 /// <summary>Runs commands one after the other on a replica's rows, and collects them in one transaction.</summary>
 internal sealed class TransactionBuilder(
-    TypedStateMachine machine, Rows committed, ulong writer, uint conflicts, WriterRules? rules = null)
+    ContractState machine, Rows committed, ulong writer, uint conflicts, WriterRules? rules = null)
 {
     /// <summary>The most bytes of the changed rows of a transaction, and so of a command.</summary>
     public const int WritesBytesMax = 1 << 20;
@@ -56,18 +52,12 @@ internal sealed class TransactionBuilder(
     private Rows _rows = committed;
     private int _readsBytes;
     private long _writesBytes;
-    private bool _hasUnfinishedCommand;
 
     public Transaction Transaction { get; } = new(writer, conflicts);
 
     /// <summary>Runs a command. False if it fits only into another transaction.</summary>
     public bool TryAdd(IWork command, out Attempt attempt)
     {
-        if (_hasUnfinishedCommand)
-        {
-            attempt = default;
-            return false; // Otherwise a later command would overtake it.
-        }
         if (Transaction.Revision is null && _readsBytes > ReadsBytesMax / 2)
         {
             attempt = default;
@@ -86,20 +76,10 @@ internal sealed class TransactionBuilder(
         Rows after;
         try
         {
-            (var answer, changes) = UnitOfWork.Run(ref work, each => Run(command, id, each));
-            attempt = new Attempt(answer, null) { Next = (command as RowCompletion)?.Next };
+            (var answer, changes) = work.Run(each => Run(command, id, each));
+            attempt = new Attempt(answer, null);
             after = Checked(changes, work, isUpkeep: command is Upkeep.Step);
-            // A completion passes the limit. Otherwise a full state would refuse the commands that make room.
-            if (command is not RowCompletion)
-            {
-                RequireRoom(after, work);
-            }
-        }
-        catch (IncompleteRowsException e)
-        {
-            attempt = new Attempt { Next = new RowCompletion(command, e.Rows) };
-            _hasUnfinishedCommand = true;
-            return true;
+            RequireRoom(after);
         }
 #pragma warning disable CA1031 // The caller gets the exception of its own command.
         catch (Exception e)
@@ -123,13 +103,11 @@ internal sealed class TransactionBuilder(
         Transaction.Writes.AddRange(changes);
         id?.Record(attempt.Error);
         Transaction.Ids ??= ids;
-        _hasUnfinishedCommand = attempt.Next is not null;
         return true;
     }
 
-    /// <summary>A shape does not count. Otherwise a command could fit only after another one has stored it.</summary>
-    public static long BytesOf(List<(RowKey Key, Row? Row)> changes) => changes.Sum(static change =>
-        change.Key.Table == RowKey.Shapes ? 0 : 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
+    public static long BytesOf(List<(RowKey Key, Row? Row)> changes) =>
+        changes.Sum(static change => 1L + change.Key.Bytes + (change.Row?.Bytes ?? 0));
 
     private object? Run(IWork command, IdAttempt? id, UnitOfWork work)
     {
@@ -180,18 +158,13 @@ internal sealed class TransactionBuilder(
         return after;
     }
 
-    private void RequireRoom(Rows after, UnitOfWork work)
+    private void RequireRoom(Rows after)
     {
-        if (after.Bytes <= Math.Max(_rows.Bytes, _rules.BytesMax))
+        if (after.Bytes > Math.Max(_rows.Bytes, _rules.BytesMax))
         {
-            return;
+            throw new StateFullException(
+                string.Create(CultureInfo.InvariantCulture, $"it would take {after.Bytes} of {_rules.BytesMax} bytes"));
         }
-        if (work.Held!.Completed is [_, ..] completed)
-        {
-            throw new IncompleteRowsException(completed); // The next run shows whether the command itself fits.
-        }
-        throw new StateFullException(
-            string.Create(CultureInfo.InvariantCulture, $"it would take {after.Bytes} of {_rules.BytesMax} bytes"));
     }
 
     private void DependOn(UnitOfWork work)
@@ -206,18 +179,15 @@ internal sealed class TransactionBuilder(
                 ? key.Bytes + sizeof(ulong)
                 : 0;
         }
-        var needsWholeState = false;
         foreach (var span in work.Spans)
         {
-            // A program that uses neither ranges nor indexes keeps the first format, so that it can return to 0.2.0.
-            needsWholeState |= _readsBytes > ReadsBytesMax || (span.IsWholeTable && !_committed.HasIndexes);
-            if (!needsWholeState && !Transaction.Spans.Exists(known => known.Span == span))
+            if (_readsBytes <= ReadsBytesMax && !Transaction.Spans.Exists(known => known.Span == span))
             {
                 Transaction.Spans.Add((span, _committed.SummaryOf(span).GetValueOrDefault()));
                 _readsBytes += span.Bytes + sizeof(uint) + sizeof(ulong);
             }
         }
-        if (needsWholeState || _readsBytes > ReadsBytesMax)
+        if (_readsBytes > ReadsBytesMax)
         {
             Transaction.Revision = _committed.Revision;
             Transaction.Reads.Clear();

@@ -8,34 +8,26 @@ namespace Synod.Contracts.Typed;
 internal sealed class UnitOfWork
 {
     private readonly Rows _rows;
-    private readonly TypedStateMachine _machine;
+    private readonly ContractState _machine;
 
-    /// <summary>Null in a command.</summary>
-    private readonly RowCodec? _codec;
+    private readonly RowCodec _codec;
 
     /// <summary>Null in a read.</summary>
     private readonly HeldRows? _held;
     private bool _isClosed;
 
-    public UnitOfWork(Rows rows, TypedStateMachine machine, bool isReadOnly, bool notesAll = false)
+    public UnitOfWork(Rows rows, ContractState machine, bool isReadOnly)
     {
-        (_rows, _machine) = (rows, machine);
-        if (isReadOnly)
-        {
-            _codec = RowCodec.ForReading(rows, Json);
-        }
-        else
-        {
-            _held = Json.HasContract
-                ? new ContractRows(rows, Json, new(rows, Json), Depend)
-                : new InferredRows(rows, Json, Schema, new(rows, Json, Depend), notesAll);
-        }
+        _rows = rows;
+        _machine = machine;
+        _codec = new RowCodec(rows, Json);
+        _held = isReadOnly ? null : new HeldRows(rows, Json, _codec, Depend);
     }
 
     /// <summary>The state before the command. A use of it makes the command depend on nothing.</summary>
     public Rows Rows => _rows;
 
-    public TypedStateMachine Machine => _machine;
+    public ContractState Machine => _machine;
 
     public HeldRows? Held => _held;
 
@@ -94,7 +86,7 @@ internal sealed class UnitOfWork
         CheckOpen();
         var found = _held?.Has(key) is not null ? _held.ValueOf(key)
             : row is null ? null
-            : _held is null ? _codec!.ValueOf(key, row, format)
+            : _held is null ? _codec.ValueOf(key, row, format)
             : _held.Load(key, format, row);
         value = found is null ? default : (T)found;
         return found is not null;
@@ -130,28 +122,20 @@ internal sealed class UnitOfWork
     /// <summary>Ends the command. A later use of its tables would not be checked for conflicts, so it throws.</summary>
     public void Close() => _isClosed = true;
 
-    /// <summary>Runs a command, and returns its answer and its changed rows; null for a removed one.</summary>
-    /// <param name="work">A new unit. Another one can take its place, which then has the reads of the command.</param>
-    /// <param name="command">Without the contract, it can run three times if it reads newer properties.</param>
-    /// <exception cref="StateFormatException">A value does not survive JSON, or may be a copy.</exception>
-    public static (object? Answer, List<(RowKey Key, Row? Row)> Changes) Run(
-        ref UnitOfWork work, Func<UnitOfWork, object?> command)
+    /// <summary>Runs a command and closes this unit. A removed row is null among the changes.</summary>
+    /// <exception cref="StateFormatException">A value breaks its type, or a member could not read it.</exception>
+    public (object? Answer, List<(RowKey Key, Row? Row)> Changes) Run(Func<UnitOfWork, object?> command)
     {
-        var answer = work.Run(command);
-        return work._held is ContractRows held ? (answer, held.Changes()) : Reruns.Finish(ref work, command, answer);
-    }
-
-    /// <summary>Runs a command once, and closes this unit.</summary>
-    public object? Run(Func<UnitOfWork, object?> command)
-    {
+        object? answer;
         try
         {
-            return command(this);
+            answer = command(this);
         }
         finally
         {
             Close();
         }
+        return (answer, _held!.Changes());
     }
 
     private Row? Depend(RowKey key)

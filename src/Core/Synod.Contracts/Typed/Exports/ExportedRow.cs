@@ -9,15 +9,15 @@ internal sealed record ExportedRow(RowKey Key, byte[] Json, uint? Format = null)
     /// <summary>The paths of the properties that the exporting version lacks. They are not misspelt.</summary>
     public string[]? Unknown { get; init; }
 
-    /// <summary>The paths that a state without the contract calculates. Their values are no data.</summary>
+    /// <summary>The paths that a state without the contract has calculated. Their values are no data.</summary>
     public string[]? Calculated { get; init; }
 
     /// <summary>The names of the numbers of enums, by path.</summary>
     public OrderedDictionary<string, OrderedDictionary<string, string>>? Enums { get; init; }
 
     /// <summary>
-    /// With the contract, the number of upgrades of each table in the exporting version. The formats of the rows do not
-    /// show that: a backup has rows from before a conversion, beside a table from after it.
+    /// The number of upgrades of each table in the exporting version. The formats of the rows do not show
+    /// that: a backup has rows from before a conversion, beside a table from after it.
     /// </summary>
     public OrderedDictionary<string, int>? Upgrades { get; init; }
 
@@ -42,7 +42,7 @@ internal sealed record ExportedRow(RowKey Key, byte[] Json, uint? Format = null)
     }
 
     public static OrderedDictionary<string, int>? UpgradesIn(TableShape[]? version) =>
-        version is [{ HasContract: true }, ..]
+        version is not null
             ? new(version.Select(static table => KeyValuePair.Create(table.Name, table.Version)))
             : null;
 

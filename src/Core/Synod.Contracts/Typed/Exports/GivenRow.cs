@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -10,31 +9,32 @@ namespace Synod.Contracts.Typed;
 /// properties of its type. Any other value, and one that replaces a row, must be whole. Otherwise a default could
 /// replace a stored value.
 /// </summary>
-internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateMachine machine, UnitOfWork work)
+internal sealed class GivenRow(ExportedRow line, RowFormat format, UnitOfWork work)
 {
     public RowFormat Format => format;
 
-    protected ExportedRow Line => line;
+    private StateJson Json => work.Json;
 
-    protected UnitOfWork Work => work;
+    private RowCodec Codec => field ??= new(work.Rows, Json);
 
-    protected StateJson Json => work.Json;
+    private GivenLine Given => field ??= new(line, format, work, Codec);
 
-    protected JsonTypeInfo ContractOfRow => Json.ContractOf(format.Type);
+    private TableRules Rules => Codec.RulesOf(format);
 
-    protected uint Version => line.Format ?? format.Version;
+    private Layout Own => Rules.Own.Layout;
 
-    protected bool MustBeWhole => line.Format is null || work.Find(line.Key) is not null;
+    private ValueShape[][] Formats => Catalog.In(work.Rows, format.Name)!.Formats;
 
-    /// <summary>The upgrades that the line lacks.</summary>
-    protected IEnumerable<UpgradeShape> Upgrades => format.Upgrades.Skip((int)Version).Select(RowUpgrade.ShapeOf);
+    private JsonTypeInfo ContractOfRow => Json.ContractOf(format.Type);
+
+    private bool MustBeWhole => line.Format is null || work.Find(line.Key) is not null;
 
     /// <exception cref="StateFormatException">This version cannot write the row.</exception>
-    public static GivenRow Of(ExportedRow line, TypedStateMachine machine, UnitOfWork work)
+    public static GivenRow Of(ExportedRow line, UnitOfWork work)
     {
         var key = line.Key;
-        var format = RowExport.FormatOf(machine, key) ?? throw new StateFormatException(
-            $"The type of {key} is unknown. A property of the state must declare its table, with one type.");
+        var format = RowExport.FormatOf(work.Machine, key) ?? throw new StateFormatException(
+            $"The type of {key} is unknown. A property of the state must declare its table.");
         if (format.Id?.Invoke() is { } id && id.IdOf(key.Key) is null)
         {
             throw new StateFormatException($"{key.Key} is no id of the table {key.Table}.");
@@ -44,15 +44,13 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
             throw new StateFormatException(
                 $"A newer version of the application has written {key}. Use an instance of that version.");
         }
-        if (work.Json.HasContract && Catalog.In(work.Rows, format.Name)?.HasTable(
-            (int)format.Version, work.Json.PlainTypeOf(format.Type).Checksum) != true)
+        var checksum = work.Json.PlainTypeOf(format.Type).Checksum;
+        if (Catalog.In(work.Rows, format.Name)?.HasTable((int)format.Version, checksum) != true)
         {
             throw new StateFormatException(
                 $"The cluster has not admitted this version. Edit {key} through an instance of the version before it.");
         }
-        return work.Json.HasContract
-            ? new GivenContractRow(line, format, machine, work)
-            : new GivenInferredRow(line, format, machine, work);
+        return new(line, format, work);
     }
 
     /// <summary>Whether a line has the stored row. That needs no type, so it holds for unreadable rows too.</summary>
@@ -62,64 +60,108 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
             || AreEqual(new StoredExport(work.Rows).Of(line.Key, stored).Json, line.Json));
 
     /// <exception cref="StateFormatException">The type refuses the value.</exception>
-    public abstract bool EqualsPresent();
+    public bool EqualsPresent() => Present() is { Problem: null } present
+        && AreEqual(present.Json, Json.Write(Read(Given.Upgraded(line.Format is null), present), format.Type));
 
     /// <param name="isEdit">Whether its author has seen the row that it replaces.</param>
     /// <exception cref="StateFormatException">The type refuses the value.</exception>
-    public abstract void Store(bool isEdit);
-
-    protected static bool AreEqual(byte[] one, byte[] other) =>
-        JsonNode.DeepEquals(RowText.Parse(one), RowText.Parse(other));
-
-    /// <summary>The row under the key, or null.</summary>
-    protected ExportedRow? Present(bool isForEdit = false) =>
-        work.Find(line.Key) is { } row ? new RowExport(machine, work.Rows).Of(line.Key, row, isForEdit) : null;
-
-    /// <summary>The value of the line, ready for its upgrades.</summary>
-    protected JsonNode Parse(ValueShape[] own)
+    public void Store(bool isEdit)
     {
-        var value = RowText.Parse(line.Json) ?? throw new StateFormatException("A row cannot be null.");
-        if (Version < format.Version || line.Upgrades is not null)
+        var present = Present();
+        // The export of a backup cannot have the properties of later formats.
+        var value = Given.Upgraded(MustBeWhole && (isEdit || Given.Version == format.Version));
+        if (present is { Problem: null, Unknown: not null })
         {
-            Spelling.MoveToFront(value, [.. own.Select(static each => each.Discriminator).OfType<string>()]);
+            KeepUnknown(RowText.Parse(present.Json)!, value, isEdit);
         }
-        return value;
+        var read = Read(value, present);
+        work.Remove(line.Key); // The value has all that stays of the present row.
+        work.Set(line.Key, read, format);
     }
 
-    /// <summary>Whether a list of the line has a path of the present format.</summary>
-    protected bool Lists(string[]? paths, string path) => (paths ?? []).Any(each => PresentPathOf(each) == path);
+    private static bool AreEqual(byte[] one, byte[] other) =>
+        JsonNode.DeepEquals(RowText.Parse(one), RowText.Parse(other));
 
-    /// <summary>Whether an export has this property only as the result of a calculation.</summary>
-    protected bool IsResult(LooseProperty property) => Lists(line.Calculated, property.Path)
-        || (line.Format is not null
-            && Lists(new StoredExport(work.Rows).CalculationsOf(line.Key, Version), property.Path));
+    private static ValueShape? StoredAt(string path, ValueShape[] values) =>
+        Array.Find(values, each => each.Path == path && each.IsStored);
 
-    /// <summary>Checks that numbers have the names that they had in the export.</summary>
-    protected void RequireSameNames(IEnumerable<StoredEnum> values)
+    private static StateFormatException Miscalculated(Type type, string place) => new(
+        $"{type.Name} calculates another value for {place}. Give the property a setter to keep the value, or remove it "
+        + "from the line. If the exporting version has calculated it too, list its path on the first line of the "
+        + "table, as in \"calculated\":[\"$.Lines[].Total\"].");
+
+    /// <summary>The row under the key, or null.</summary>
+    private ExportedRow? Present() =>
+        work.Find(line.Key) is { } row ? new RowExport(work.Machine, work.Rows).Of(line.Key, row) : null;
+
+    /// <summary>
+    /// The row keeps its unknown properties, as it does in a command. Nothing shows which inner object succeeds which,
+    /// so an edit must repeat theirs. It can delete a property that no version has recorded.
+    /// </summary>
+    private void KeepUnknown(JsonNode present, JsonNode value, bool isEdit)
     {
-        foreach (var value in values)
+        var objects = Own.ObjectsIn(value).ToLookup(static each => each.Layout.Shape.Path, static each => each.Members);
+        foreach (var old in LooseProperty.AllIn(present, Own))
         {
-            var exported = line.Enums?.FirstOrDefault(each => PresentPathOf(each.Key) == value.Path).Value;
-            var members = EnumMembers.Of(value.Type);
-            foreach (var number in members.PartsOf(value.Number))
+            // A pending function for whole rows hides the new properties from the older formats.
+            var recorded = Formats.Skip((int)format.Version).Select(values => StoredAt(old.Path, values))
+                .FirstOrDefault(static each => each is not null);
+            if (isEdit && recorded is null && !PropertyRemoval.IsHidden(old.Name))
             {
-                if (exported?.GetValueOrDefault(number.ToString(CultureInfo.InvariantCulture)) is { } names
-                    && !members.Agrees(number, names.Split(EnumMembers.Separator)))
+                continue;
+            }
+            if (old.Owner == present)
+            {
+                if (value is JsonObject row && (objects[old.OwnerPath].Contains(row) || Rules.Recorded.Has(old.Name)))
                 {
-                    throw new StateFormatException(
-                        $"{line.Key} has {names} at {value.Path}, but that is not {number} in {value.Type.Name}. Keep "
-                        + $"the numbers and names of its members, or declare {RowUpgrade.ConverterOf(value.Path)}.");
+                    row.TryAdd(old.Name, old.Value?.DeepClone());
                 }
+            }
+            else if (isEdit && !JsonNode.DeepEquals(old.Value, JsonNode.Parse(recorded?.Default ?? "null"))
+                && objects[old.OwnerPath].FirstOrDefault(each => !each.ContainsKey(old.Name)) is { } lacking)
+            {
+                throw GivenLine.Missing(lacking, old.Name);
             }
         }
     }
 
+    private object Read(JsonNode value, ExportedRow? present)
+    {
+        value = Codec.Upgraded(line.Key, value, format.Version, format)!;
+        foreach (var property in LooseProperty.AllIn(value, Own).Where(each => !IsCarried(each, present)))
+        {
+            if (!IsResult(property))
+            {
+                RequireResult(property, value);
+            }
+            property.Owner.Remove(property.Name);
+        }
+        var json = RowText.BytesOf(value);
+        var mismatch = Own.FirstMismatchIn(json);
+        if (mismatch is { Kind: not MismatchKind.Value })
+        {
+            throw RowCodec.Unreadable(line.Key, mismatch);
+        }
+        var read = ReadWithAdvice(value, json);
+        if ((mismatch ?? Rules.Recorded.FirstMismatchIn(json)) is { Kind: MismatchKind.Value } wrong)
+        {
+            var remedy = wrong.Place.Kind == nameof(DateTimeOffset) ? "Write a time such as 2030-01-31T12:00:00Z"
+                : "Correct the value, or let the type allow it";
+            throw new StateFormatException($"{line.Key} cannot be stored, because {wrong}. {remedy}.");
+        }
+        if (MustBeWhole && Given.Version == format.Version)
+        {
+            GivenValue.RequireSame(value, RowText.Parse(Json.Write(read, format.Type)));
+        }
+        return read;
+    }
+
     /// <summary>Reads a value, and says what to write for a part that the serializer cannot convert.</summary>
-    protected object Advised(JsonNode value, Func<byte[], object?> read)
+    private object ReadWithAdvice(JsonNode value, byte[] json)
     {
         try
         {
-            return read(RowText.BytesOf(value)) ?? throw new StateFormatException("A row cannot be null.");
+            return Json.Read(json, format.Type, line.Key) ?? throw new StateFormatException("A row cannot be null.");
         }
         catch (StateFormatException e) when (e.InnerException is JsonException cause
             && ValueAdvice.For(cause, value, ContractOfRow) is { } advice)
@@ -128,14 +170,34 @@ internal abstract class GivenRow(ExportedRow line, RowFormat format, TypedStateM
         }
     }
 
-    protected StateFormatException Misspelt(LooseProperty property) => new(
+    private bool IsCarried(LooseProperty property, ExportedRow? present) =>
+        PropertyRemoval.IsHidden(property.Name) || Given.Lists(line.Unknown, property.Path)
+        || present?.Unknown?.Contains(property.Path) == true
+        || StoredAt(property.Path, Formats[format.Version]) is not null;
+
+    /// <summary>Whether an export has this property only as the result of a calculation.</summary>
+    private bool IsResult(LooseProperty property) => Given.Lists(line.Calculated, property.Path)
+        || (line.Format is not null
+            && Given.Lists(new StoredExport(work.Rows).CalculationsOf(line.Key, Given.Version), property.Path));
+
+    /// <summary>An export of format 7 does not name its calculations. Only an equal result is no data.</summary>
+    private void RequireResult(LooseProperty property, JsonNode value)
+    {
+        var owner = JsonPlace.AllOf(value, ContractOfRow).Find(each => each.Node == property.Owner);
+        var declared = owner is null ? null : Json.DeclarationOf(owner.Contract.Type);
+        if (line.Format is null
+            || declared?.Properties.FirstOrDefault(each => each.Name == property.Name) is not { Get: { } get } found)
+        {
+            throw Misspelt(property);
+        }
+        var result = JsonSerializer.SerializeToNode(get(owner!.Read()), Json.DeclarationOf(found.PropertyType)!);
+        if (!JsonNode.DeepEquals(result, property.Value))
+        {
+            throw Miscalculated(declared.Type, property.Path);
+        }
+    }
+
+    private StateFormatException Misspelt(LooseProperty property) => new(
         $"{format.Type.Name} has no property {property.Path}. Correct or remove '{property.Name}'. If an earlier "
         + $"version had it, declare RowUpgrade.Rename or RowUpgrade.Remove(\"{RowPath.Shown(property.Path)}\").");
-
-    protected static StateFormatException Miscalculated(Type type, string place) => new(
-        $"{type.Name} calculates another value for {place}. Give the property a setter to keep the value, or remove it "
-        + "from the line. If the exporting version has calculated it too, list its path on the first line of the "
-        + "table, as in \"calculated\":[\"$.Lines[].Total\"].");
-
-    private string PresentPathOf(string path) => Upgrades.Aggregate(path, static (each, next) => next.PathAfter(each));
 }

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
@@ -19,46 +18,11 @@ internal static class GivenValue
         }
     }
 
-    /// <summary>
-    /// Without the contract, a command can store a null that its type forbids, or a number that its enum lacks. An edit
-    /// may keep those, but adds none.
-    /// </summary>
-    /// <exception cref="StateFormatException">The value adds one.</exception>
-    public static void RefuseNewFlaws(byte[] value, byte[]? present, JsonTypeInfo contract)
-    {
-        var kept = present is null ? [] : FlawsIn(present, contract).ToList();
-        foreach (var flaw in FlawsIn(value, contract))
-        {
-            if (!kept.Contains(flaw))
-            {
-                throw new StateFormatException(flaw);
-            }
-            kept.Remove(flaw);
-        }
-    }
-
     /// <summary>Null unless the value is a time whose meaning does not depend on the zone of this machine.</summary>
     public static DateTimeOffset? TimeWithOffsetIn(JsonNode? value) => RowText.Reparsed(value) is JsonValue text
         && text.TryGetValue(out DateTime time) && time.Kind != DateTimeKind.Unspecified
             ? text.GetValue<DateTimeOffset>()
             : null;
-
-    private static IEnumerable<string> FlawsIn(byte[] json, JsonTypeInfo contract)
-    {
-        var places = JsonPlace.AllOf(RowText.Parse(json), contract);
-        var nulls = from place in places
-                    where place.Node is JsonObject
-                    from property in place.Contract.Properties
-                    where property is { IsGetNullable: false, IsExtensionData: false, Get: not null }
-                    where !property.PropertyType.IsValueType && JsonPlace.IsRead(property, place.Contract)
-                    where place.Node[property.Name] is null
-                    select $"'{property.Name}' in {place.Path} cannot be null.";
-        var unnamed = from value in StoredEnum.AllOf(places, static _ => 0)
-                      let text = Enum.ToObject(value.Type, unchecked((long)value.Number)).ToString()
-                      where value.Number != 0 && text is ['-' or (>= '0' and <= '9'), ..]
-                      select $"{value.Path} is {text}, which is no member of {value.Type.Name}.";
-        return nulls.Concat(unnamed);
-    }
 
     private static IEnumerable<string> Differences(JsonNode? given, JsonNode? written, string path) =>
         (given, written) switch

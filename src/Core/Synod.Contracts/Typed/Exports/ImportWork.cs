@@ -5,9 +5,9 @@ internal sealed class ImportWork(ExportedRow row) : IWork
 {
     public string Name => nameof(ImportWork);
 
-    public object? Run(TypedStateMachine machine, UnitOfWork work)
+    public object? Run(ContractState machine, UnitOfWork work)
     {
-        if (!GivenRow.IsUntouched(row, work) && GivenRow.Of(row, machine, work) is var given && !given.EqualsPresent())
+        if (!GivenRow.IsUntouched(row, work) && GivenRow.Of(row, work) is var given && !given.EqualsPresent())
         {
             given.Store(isEdit: false);
         }

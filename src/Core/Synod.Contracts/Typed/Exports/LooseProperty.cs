@@ -17,40 +17,4 @@ internal sealed record LooseProperty(JsonObject Owner, string OwnerPath, string 
            from name in each.UnknownNames
            select new LooseProperty(each.Members, each.Layout.Shape.Path, name, each.Members[name]),
     ];
-
-    public static List<LooseProperty> AllOf(IEnumerable<UnknownMembers> unknown) =>
-    [
-        .. from each in unknown
-           from member in each.Members
-           select new LooseProperty(each.Place.Node.AsObject(), each.Place.Path, member.Key, member.Value),
-    ];
-
-    /// <summary>Adds properties to the JSON that the type has written for the value that they are from.</summary>
-    /// <exception cref="StateFormatException">The type has dropped one of their objects.</exception>
-    public static byte[] AddTo(byte[] written, List<LooseProperty> properties)
-    {
-        if (properties is [])
-        {
-            return written;
-        }
-        var root = RowText.Parse(written);
-        foreach (var property in properties)
-        {
-            if (SamePlaceIn(root, property.Owner) is not JsonObject owner)
-            {
-                throw new StateFormatException($"This version would lose {property.Path}. Use one that has it.");
-            }
-            owner.TryAdd(property.Name, property.Value?.DeepClone());
-        }
-        return RowText.BytesOf(root);
-    }
-
-    private static JsonNode? SamePlaceIn(JsonNode? root, JsonNode part) => part.Parent is null
-        ? root
-        : (part.Parent, SamePlaceIn(root, part.Parent)) switch
-        {
-            (JsonArray, JsonArray items) => items.ElementAtOrDefault(part.GetElementIndex()),
-            (JsonObject, JsonObject members) => members[part.GetPropertyName()],
-            _ => null,
-        };
 }

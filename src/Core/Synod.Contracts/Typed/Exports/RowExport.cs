@@ -1,26 +1,23 @@
 namespace Synod.Contracts.Typed;
 
 /// <summary>The rows of one moment as a version of the application reads them, for one thread.</summary>
-internal sealed class RowExport(TypedStateMachine machine, Rows rows)
+internal sealed class RowExport(ContractState machine, Rows rows)
 {
-    private readonly RowCodec _codec = RowCodec.ForReading(rows, machine.Json);
+    private readonly RowCodec _codec = new(rows, machine.Json);
     private readonly StoredExport _stored = new(rows);
 
     /// <summary>For each format, a row that has only what all its rows share.</summary>
     private readonly SortedDictionary<string, ExportedRow> _blanks = new(StringComparer.Ordinal);
 
-    /// <summary>Null if no property of the state declares the table, or if several do with different types.</summary>
-    public static RowFormat? FormatOf(TypedStateMachine machine, RowKey key) => Array.Find(
-        machine.Schema.OfOneType, format => format.Table == key.Table && (format.Part ?? key.Key) == key.Key);
+    /// <summary>Null if no property of the state declares the table.</summary>
+    public static RowFormat? FormatOf(ContractState machine, RowKey key) => Array.Find(
+        machine.Schema.Formats, format => format.Table == key.Table && (format.Part ?? key.Key) == key.Key);
 
     public IEnumerable<ExportedRow> All() =>
         rows.All().Where(static each => each.Key.IsOfApplication).Select(each => Of(each.Key, each.Row));
 
     /// <summary>A row that the application cannot read is given as it is stored, so that it can be repaired.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="row">The stored row.</param>
-    /// <param name="isForEdit">Without the contract, an edit keeps unknown properties without showing them.</param>
-    public ExportedRow Of(RowKey key, Row row, bool isForEdit = false)
+    public ExportedRow Of(RowKey key, Row row)
     {
         if (FormatOf(machine, key) is not { } format)
         {
@@ -28,19 +25,9 @@ internal sealed class RowExport(TypedStateMachine machine, Rows rows)
         }
         try
         {
-            var read = _codec.Read(key, row, format);
-            var json = machine.Json.WriteWithNulls(read.Value, format.Type);
-            List<LooseProperty> unknown;
-            if (_codec is ContractCodec contract)
-            {
-                var rules = contract.RulesOf(format);
-                unknown = rules.IsComplete(json) ? [] : LooseProperty.AllIn(RowText.Parse(json), rules.Own.Layout);
-            }
-            else
-            {
-                unknown = LooseProperty.AllOf(isForEdit ? [] : read.Unknown ?? []);
-                json = LooseProperty.AddTo(json, unknown);
-            }
+            var json = machine.Json.Write(_codec.ValueOf(key, row, format), format.Type);
+            var rules = _codec.RulesOf(format);
+            var unknown = rules.IsComplete(json) ? [] : LooseProperty.AllIn(RowText.Parse(json), rules.Own.Layout);
             var paths = ExportedRow.ListOf(unknown.Select(static each => each.Path));
             return BlankOf(format) with { Key = key, Json = json, Unknown = paths };
         }
@@ -48,7 +35,7 @@ internal sealed class RowExport(TypedStateMachine machine, Rows rows)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            var hint = row.Upgrades < format.Version
+            var hint = row.Upgrades < format.Version && !RowRepair.IsPossibleIn(rows)
                 ? " This value lacks upgrades of its table. An edit must have the present format."
                 : "";
             return _stored.Of(key, row) with { Problem = e.Message + hint };
@@ -59,15 +46,11 @@ internal sealed class RowExport(TypedStateMachine machine, Rows rows)
     {
         if (!_blanks.TryGetValue(format.Name, out var blank))
         {
-            var hasContract = machine.Json.HasContract;
-            var values = hasContract
-                ? Catalog.In(rows, format.Name)!.Formats[format.Version]
-                : machine.Json.Shapes.Of(format.Type);
+            var values = Catalog.In(rows, format.Name)!.Formats[format.Version];
             blank = new(default, [], format.Version)
             {
                 // The cluster also has the enums of the unknown properties.
                 Enums = ExportedRow.EnumsIn([.. _stored.EnumsOf(format.Name, format.Version), .. values]),
-                Calculated = hasContract ? null : ExportedRow.CalculationsIn(values),
                 Upgrades = ExportedRow.UpgradesIn(machine.Schema.Tables),
             };
             _blanks.Add(format.Name, blank);

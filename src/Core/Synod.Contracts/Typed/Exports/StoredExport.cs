@@ -31,7 +31,7 @@ internal sealed class StoredExport(Rows rows)
     /// <summary>The paths that versions have calculated, and that none has stored.</summary>
     public string[] CalculationsOf(RowKey key, uint version) => FormatOf(key, version).Blank.Calculated ?? [];
 
-    /// <summary>The <see cref="EnumNames"/> that versions without the contract have stored.</summary>
+    /// <summary>The names in <see cref="RowKey.Enums"/>.</summary>
     public IEnumerable<ValueShape> EnumsOf(string name, uint version)
     {
         var root = Invariant($"{version}{RowPath.Root}");

@@ -11,13 +11,12 @@ internal sealed class DeclaredIndex
 
     /// <summary>Any thread may replace it, also with that of an earlier state.</summary>
     private volatile Checked? _checked;
-    private volatile Tuple<RowTree, bool>? _hasOtherShapes;
 
     /// <exception cref="StateFormatException">A property cannot be indexed.</exception>
     public DeclaredIndex(RowFormat format, IndexKind kind, string[] properties, StateJson json)
     {
         (Format, _names, _json) = (format, properties, json);
-        Properties = Array.ConvertAll(properties, name => IndexedProperty.Of(format, name, json));
+        Properties = Array.ConvertAll(properties, name => new IndexedProperty(format, name, json));
         Definition = new(format.Table, kind, Array.ConvertAll(Properties, static property => property.Column));
         CanChangeInPlace = Array.Exists(Properties, static property => property.CanChangeInPlace);
         if (kind == IndexKind.Expiry && (Properties[0].Type != typeof(DateTimeOffset)
@@ -60,11 +59,11 @@ internal sealed class DeclaredIndex
 
     /// <exception cref="StateFormatException">The row is a misfit.</exception>
     public string EntryOf(string key, Row row, Rows present) =>
-        (row.Upgrades == Format.Version && !HasOtherShapes(present)) || Fits(key, row, present)
+        row.Upgrades == Format.Version || Fits(key, row, present)
             ? Definition.EntryOf(key, row)
             : throw Refusal(key);
 
-    /// <summary>The keys of the misfits. Before the index exists, rows of unknown shapes are checked too.</summary>
+    /// <summary>The keys of the misfits. Before the index exists, the rows of the own format are checked too.</summary>
     /// <exception cref="StateFormatException">A row cannot be read.</exception>
     public IEnumerable<string> MisfitsIn(Rows rows)
     {
@@ -75,7 +74,7 @@ internal sealed class DeclaredIndex
             return [];
         }
         var (known, misfits) = _checked ?? new(RowTree.Empty, RowTree.Empty);
-        var trustsOwnFormat = _json.HasContract && ExistsIn(rows);
+        var trustsOwnFormat = ExistsIn(rows);
         var doubtful = table.Except(known).Where(entry => !trustsOwnFormat || entry.Row.Upgrades != Format.Version);
         foreach (var (key, row) in doubtful.Where(entry => !Fits(entry.Key, entry.Row, rows)))
         {
@@ -93,15 +92,13 @@ internal sealed class DeclaredIndex
 
     /// <summary>Whether <see cref="MisfitsIn"/> must read rows.</summary>
     public bool MayHaveMisfitsIn(Rows rows) => !ExistsIn(rows) || rows.Of(Format.Table).UpgradesMax > Format.Version
-        || !IsUnchangedSince(rows.Of(Format.Table).UpgradesMin) || HasOtherShapes(rows);
+        || !IsUnchangedSince(rows.Of(Format.Table).UpgradesMin);
 
     /// <summary>Takes the result of a caller that has read all rows of the table anyway.</summary>
     public void KeepMisfits(RowTree table, RowTree misfits) => _checked = new(table, misfits);
 
     /// <summary>Whether a misfit fits after this version has written it again.</summary>
-    public bool CanRewriteIn(Rows rows) => _json.HasContract
-        ? IsUnchangedSince((int)Format.WrittenVersionIn(rows))
-        : Format.WrittenVersionIn(rows) == Format.Version;
+    public bool CanRewriteIn(Rows rows) => IsUnchangedSince((int)Format.WrittenVersionIn(rows));
 
     /// <summary>Whether a member can write a misfit now. This version can, while it writes an older format.</summary>
     public bool MayGetMisfits(Rows rows) => !IsUnchangedSince((int)Format.WrittenVersionIn(rows))
@@ -109,49 +106,11 @@ internal sealed class DeclaredIndex
 
     private bool Fits(string key, Row row, Rows rows)
     {
-        ReadValue read;
-        try
-        {
-            read = RowCodec.ForReading(rows, _json).Read(new(Format.Table, key), row, Format);
-        }
-        catch (StateFormatException) when (!_json.HasContract && HasCertainEntry(row, rows))
-        {
-            return true; // Only a request that reads this row gets the exception.
-        }
-        // A conversion keeps the unknown property, so the row would need another conversion each time.
-        if (read.Unknown?.Find(each => Definition.Columns.Any(c => each.Place.Path == $"$.{c.Names[^1]}")) is { } id)
-        {
-            throw new StateFormatException(
-                $"{Format.Name}[{key}] has {id.Place.Path}.{id.Members.First().Key}, which the id in {Title} lacks. "
-                + "Declare RowUpgrade.Remove for it.");
-        }
-        return Definition.ValuesOf(row)
-            == Definition.ValuesOf(new(_json.WriteWithNulls(read.Value, Format.Type), Format.Version));
+        var value = new RowCodec(rows, _json).ValueOf(new(Format.Table, key), row, Format);
+        return Definition.ValuesOf(row) == Definition.ValuesOf(new(_json.Write(value, Format.Type), Format.Version));
     }
 
-    /// <summary>Whether a row has the indexed properties in their present types, whatever its other ones are.</summary>
-    private bool HasCertainEntry(Row row, Rows rows) =>
-        row.Upgrades <= Format.Version && IsUnchangedSince((int)row.Upgrades) && Definition.HasAllValuesIn(row)
-        && row.Stamp >= TableShape.StampedIn(rows, Format.Name).Min(static each => (ulong?)each.Stamp)
-        && !TableShape.StoredIn(rows, Format.Name).Any(shape =>
-            IsUnchangedSince(shape.Upgrades.Length) && Array.Exists(Properties, each => each.HasOtherTypeIn(shape)));
-
-    private bool HasOtherShapes(Rows rows)
-    {
-        var (shapes, known) = (rows.Of(RowKey.Shapes), _hasOtherShapes);
-        if (known?.Item1 != shapes)
-        {
-            // The rows of an older format can all be gone, so the caller looks at the formats of the rows.
-            _hasOtherShapes = known = new(shapes, TableShape.StoredIn(rows, Format.Name).Any(MayDifferIn));
-        }
-        return known.Item2;
-    }
-
-    private bool MayMisfit(TableShape other) =>
-        other.Upgrades.Length > Format.Version || !IsUnchangedSince(other.Upgrades.Length) || MayDifferIn(other);
-
-    private bool MayDifferIn(TableShape other) =>
-        IsUnchangedSince(other.Upgrades.Length) && Array.Exists(Properties, property => property.MayDifferIn(other));
+    private bool MayMisfit(TableShape other) => other.Version > Format.Version || !IsUnchangedSince(other.Version);
 
     private bool IsUnchangedSince(int version) =>
         Array.TrueForAll(Properties, property => property.IsUnchangedSince(version));

@@ -64,9 +64,6 @@ internal sealed record IndexDefinition(string Table, IndexKind Kind, IndexColumn
         return values;
     }
 
-    public bool HasAllValuesIn(Row row) =>
-        Array.TrueForAll(Columns, column => ValueOf(row, column) is not null);
-
     /// <summary>Null if the row lacks the property.</summary>
     private static string? ValueOf(Row row, IndexColumn column)
     {

@@ -1,38 +1,70 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>Connects a property of the application's type with its <see cref="IndexColumn"/>.</summary>
-internal abstract class IndexedProperty(RowFormat format, string name, StateJson json)
+/// <summary>Connects a property of the rows, also an inner one, with its <see cref="IndexColumn"/>.</summary>
+internal sealed class IndexedProperty
 {
-    private readonly string _title = $"{format.Type.Name}.{name}";
+    /// <summary>A value with deeper fields counts as one that can change.</summary>
+    private const int DepthMax = 4;
 
-    public abstract Type Type { get; }
+    private readonly StateJson _json;
+    private readonly string _title;
 
-    public abstract IndexColumn Column { get; }
-
-    /// <summary>Whether a command can give it another value without an assignment to the table.</summary>
-    public virtual bool CanChangeInPlace => true;
-
-    /// <summary>Gets its value in a row, or a new object each time if only the JSON can show a change.</summary>
-    public virtual Func<object, object?> Getter => static _ => new();
-
-    protected bool IsTime => Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
+    /// <summary>The oldest format after which no function has touched the property.</summary>
+    private readonly int _unchangedSince;
 
     /// <exception cref="StateFormatException">The property cannot be indexed.</exception>
-    public static IndexedProperty Of(RowFormat format, string name, StateJson json) => json.HasContract
-        ? new ContractIndexedProperty(format, name, json)
-        : new InferredIndexedProperty(format, name, json);
+    public IndexedProperty(RowFormat format, string name, StateJson json)
+    {
+        _json = json;
+        _title = $"{format.Type.Name}.{name}";
+        var path = RowPath.Root;
+        var owner = json.ContractOf(format.Type);
+        JsonPropertyInfo? property = null;
+        List<JsonPropertyInfo> steps = [];
+        foreach (var step in name.Split('.'))
+        {
+            owner = property is null ? owner : json.ContractOf(PlainTypeOf(property));
+            property = PropertyOf(owner, step, format);
+            path += $".{property.Name}";
+            steps.Add(property);
+        }
+        Type = PlainTypeOf(property!);
+        var shape = Array.Find(json.PlainTypeOf(format.Type).Values, value => value.Path == path);
+        var isQuoted = (property!.NumberHandling ?? owner.NumberHandling)?.HasFlag(JsonNumberHandling.WriteAsString);
+        RequireSingleValue(property, isUsable: shape is { IsOpen: false } && isQuoted != true);
+        Path = path;
+        var isImmutable = IsImmutable(Type, depth: 0);
+        Getter = isImmutable ? steps.Select(static step => step.Get!).Aggregate(Chained) : static _ => new();
+        CanChangeInPlace = !isImmutable || !steps.TrueForAll(IsInitOnly);
+        var names = NamesOf(format, out _unchangedSince);
+        var absent = IndexValue.Of(Encoding.UTF8.GetBytes(shape!.Default ?? "null"), IsTime);
+        Column = new(names, IsTime, absent, IsInner: name.Contains('.', StringComparison.Ordinal));
+    }
+
+    public string Path { get; }
+
+    public Type Type { get; }
+
+    public IndexColumn Column { get; }
+
+    /// <summary>Whether a command can give it another value without an assignment to the table.</summary>
+    public bool CanChangeInPlace { get; }
+
+    /// <summary>Gets its value in a row, or a new object each time if only the JSON can show a change.</summary>
+    public Func<object, object?> Getter { get; }
+
+    private bool IsTime => Type == typeof(DateTime) || Type == typeof(DateTimeOffset);
 
     /// <summary>Whether the upgrades after a format are certain to keep its value.</summary>
-    public abstract bool IsUnchangedSince(int version);
-
-    /// <summary>Whether a version with this shape can store a value that the own type reads as another one.</summary>
-    public virtual bool MayDifferIn(TableShape other) => false;
-
-    public virtual bool HasOtherTypeIn(TableShape other) => false;
+    public bool IsUnchangedSince(int version) => version >= _unchangedSince;
 
     /// <summary>The <see cref="IndexValue"/> that a query asks for.</summary>
     /// <exception cref="ArgumentException">The value has another type, or its JSON has another order.</exception>
@@ -50,11 +82,11 @@ internal abstract class IndexedProperty(RowFormat format, string name, StateJson
         {
             throw new ArgumentException($"{_title} is a {Type.Name}, not a {value.GetType().Name}.", nameof(value));
         }
-        if (isBound && json.ContractOf(Type).Kind != JsonTypeInfoKind.None)
+        if (isBound && _json.ContractOf(Type).Kind != JsonTypeInfoKind.None)
         {
             throw new ArgumentException($"{_title} is a typed id, so it has no ranges. Use Find.", nameof(value));
         }
-        var text = IndexValue.Of(json.Write(value, Type), Column.IsTime);
+        var text = IndexValue.Of(_json.Write(value, Type), Column.IsTime);
         return isBound && text[0] == IndexValue.TextKind && (Type.IsEnum || IsNumber(Type) || value is TimeSpan)
             ? throw new ArgumentException($"{_title} is stored as text, so it has no ranges.", nameof(value))
             : text;
@@ -63,10 +95,10 @@ internal abstract class IndexedProperty(RowFormat format, string name, StateJson
     public static bool IsNumber(Type type) =>
         !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
 
-    protected static Type PlainTypeOf(JsonPropertyInfo property) =>
+    private static Type PlainTypeOf(JsonPropertyInfo property) =>
         Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
 
-    protected static string[] WithoutRepeatedEnd(List<string> names)
+    private static string[] WithoutRepeatedEnd(List<string> names)
     {
         while (names is [.., var before, var last] && before == last)
         {
@@ -75,13 +107,54 @@ internal abstract class IndexedProperty(RowFormat format, string name, StateJson
         return [.. names];
     }
 
-    protected JsonPropertyInfo PropertyOf(JsonTypeInfo owner, string sourceName, RowFormat table) =>
+    /// <summary>The replicas index a typed id by its JSON, so equal ids must always have the same bytes.</summary>
+    private static bool IsSingleValue(JsonTypeInfo contract) => contract.Kind == JsonTypeInfoKind.None
+        || (TypedId.InnerOf(contract) is not null && contract.Options is { WriteIndented: false, Encoder: null }
+            && contract.Options.ReferenceHandler != ReferenceHandler.Preserve);
+
+    private static Func<object, object?> Chained(Func<object, object?> outer, Func<object, object?> inner) =>
+        row => outer(row) is { } owner ? inner(owner) : null;
+
+    private static bool IsInitOnly(JsonPropertyInfo property) =>
+        property.AttributeProvider is PropertyInfo { SetMethod: { } setter }
+        && setter.ReturnParameter.GetRequiredCustomModifiers()
+            .Any(static modifier => modifier.Name == nameof(IsExternalInit));
+
+    /// <summary>A getter returns a copy of a struct, so its fields need not be read-only.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = StateJson.TrimmedMembers)]
+    private static bool IsImmutable(Type type, int depth) =>
+        type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(Uri)
+        || (depth < DepthMax && (type.IsValueType || type.BaseType == typeof(object))
+            && Array.TrueForAll(
+                type.GetFields(StateJson.DeclaredFields),
+                field => (type.IsValueType || field.IsInitOnly) && IsImmutable(field.FieldType, depth + 1)));
+
+    private string[] NamesOf(RowFormat format, out int unchangedSince)
+    {
+        unchangedSince = 0;
+        var path = Path;
+        List<string> names = [RowPath.Shown(path)];
+        for (var version = format.Upgrades.Length; version > 0; version--)
+        {
+            var upgrade = RowUpgrade.ShapeOf(format.Upgrades[version - 1]);
+            if (path is not null && upgrade.MayChangeValueAt(path))
+            {
+                unchangedSince = Math.Max(unchangedSince, version);
+            }
+            // Older rows lack a property that has taken the name of a renamed or removed one.
+            path = path is null || upgrade.Vacates(path) ? null : upgrade.PathBefore(path);
+            names.Insert(0, path is null ? "" : RowPath.Shown(path));
+        }
+        return WithoutRepeatedEnd(names);
+    }
+
+    private JsonPropertyInfo PropertyOf(JsonTypeInfo owner, string sourceName, RowFormat table) =>
         owner.Properties.FirstOrDefault(each => PlainData.SourceNameOf(each) == sourceName)
         ?? throw new StateFormatException($"An index of {table.Name} names {_title}, which is not stored.");
 
-    protected void RequireSingleValue(JsonPropertyInfo property, bool isUsable)
+    private void RequireSingleValue(JsonPropertyInfo property, bool isUsable)
     {
-        if (!isUsable || property.CustomConverter is not null || !IsSingleValue(json.ContractOf(Type))
+        if (!isUsable || property.CustomConverter is not null || !IsSingleValue(_json.ContractOf(Type))
             || (IsTime && (IsConverted(Type) || IsConverted(property.PropertyType))))
         {
             throw new StateFormatException(
@@ -90,11 +163,6 @@ internal abstract class IndexedProperty(RowFormat format, string name, StateJson
                 + "format of its own.");
         }
 
-        bool IsConverted(Type type) => !JsonPlace.IsBuiltIn(json.ContractOf(type).Converter);
+        bool IsConverted(Type type) => !JsonPlace.IsBuiltIn(_json.ContractOf(type).Converter);
     }
-
-    /// <summary>The replicas index a typed id by its JSON, so equal ids must always have the same bytes.</summary>
-    private static bool IsSingleValue(JsonTypeInfo contract) => contract.Kind == JsonTypeInfoKind.None
-        || (TypedId.InnerOf(contract) is not null && contract.Options is { WriteIndented: false, Encoder: null }
-            && contract.Options.ReferenceHandler != ReferenceHandler.Preserve);
 }

@@ -12,12 +12,12 @@ namespace Synod.Contracts.Typed;
 internal static class CanonicalJson
 {
     /// <param name="json">A value.</param>
-    /// <param name="contract">That of its type; null if only the JSON is known.</param>
-    public static byte[] Of(byte[] json, JsonTypeInfo? contract)
+    /// <param name="contract">That of its type.</param>
+    public static byte[] Of(byte[] json, JsonTypeInfo contract)
     {
         var reader = RowText.ReaderOf(json);
         var into = new StringBuilder(json.Length);
-        Add(ref reader, ContractOf(contract?.Type, contract), into);
+        Add(ref reader, ContractOf(contract.Type, contract), into);
         return Encoding.UTF8.GetBytes(into.ToString());
     }
 

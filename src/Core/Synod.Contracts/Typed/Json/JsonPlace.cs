@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -16,12 +15,6 @@ namespace Synod.Contracts.Typed;
 /// </param>
 internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeInfo Contract, string Path)
 {
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> s_tolerant = [];
-
-    /// <summary>False if the part refers to another one.</summary>
-    public bool CanBeReadAlone => Contract.Options.ReferenceHandler != ReferenceHandler.Preserve
-        || !Node.ToJsonString().Contains("\"$ref\"", StringComparison.Ordinal);
-
     /// <summary>Whether its property has a format for numbers, which its own contract cannot read.</summary>
     public bool HasOwnNumbers { get; private init; }
 
@@ -56,45 +49,6 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
 
     public object Read() => Node.Deserialize(Declared)!;
 
-    public JsonNode? Rewrite() => JsonSerializer.SerializeToNode(Read(), Declared);
-
-    /// <summary>Rewrites JSON of this type that can have unknown properties, or lack parameters.</summary>
-    public JsonNode RewriteKnown(JsonNode json)
-    {
-        var contract = s_tolerant.GetValue(Declared.Options, Tolerant).GetTypeInfo(Declared.Type);
-        return JsonSerializer.SerializeToNode(json.Deserialize(contract), contract)!;
-    }
-
-    /// <summary>Whether this object would be the same with other JSON for a property, or for null without it.</summary>
-    public bool ReadsAlikeWith(string name, string? json)
-    {
-        var other = Node.DeepClone().AsObject();
-        Set(other, name, json);
-        try
-        {
-            return JsonNode.DeepEquals(RewriteKnown(Node), RewriteKnown(other));
-        }
-#pragma warning disable CA1031 // A constructor or an accessor that throws has looked at the value.
-        catch (Exception)
-#pragma warning restore CA1031
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Gives a property its JSON. Null removes the property.</summary>
-    public static void Set(JsonObject members, string name, string? json)
-    {
-        if (json is null)
-        {
-            members.Remove(name);
-        }
-        else
-        {
-            members[name] = JsonNode.Parse(json);
-        }
-    }
-
     /// <summary>The name under which this object has a property; null if it lacks the property.</summary>
     public string? StoredNameOf(JsonPropertyInfo property) =>
         Node.AsObject().ContainsKey(property.Name) ? property.Name
@@ -105,17 +59,6 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
     /// <summary>A converter of the application defines the meaning of its JSON itself.</summary>
     public static bool IsBuiltIn(JsonConverter? converter) =>
         converter is null || converter.GetType().Assembly == typeof(JsonConverter).Assembly;
-
-    private static JsonSerializerOptions Tolerant(JsonSerializerOptions options)
-    {
-        JsonSerializerOptions tolerant = new(options)
-        {
-            UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
-            RespectRequiredConstructorParameters = false,
-        };
-        tolerant.MakeReadOnly(); // Otherwise they would create a contract at each call.
-        return tolerant;
-    }
 
     private static void Add(
         List<JsonPlace> all, Part part, JsonSerializerOptions options, Func<Type, bool> isWanted, JsonPlace? outer)
@@ -164,12 +107,9 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
             return [];
         }
         var path = Path + "[]";
-        var items = (Contract.Kind, Node) switch
-        {
-            (JsonTypeInfoKind.Dictionary, JsonObject entries) => entries.Select(static entry => entry.Value),
-            (JsonTypeInfoKind.Enumerable, JsonObject described) => described["$values"] as JsonArray,
-            _ => Node as JsonArray,
-        };
+        var items = Contract.Kind == JsonTypeInfoKind.Dictionary && Node is JsonObject entries
+            ? entries.Select(static entry => entry.Value)
+            : Node as JsonArray;
         return (items ?? []).Select(item => new Part(item, element, path, HasOwnNumbers));
     }
 

@@ -17,66 +17,42 @@ internal sealed partial class StateJson
     public const string TrimmedMembers = "A field in use stays, and KeepFields.targets keeps it visible.";
 
     private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_known = [];
-    private static readonly ConditionalWeakTable<JsonSerializerContext, StateJson> s_knownWithContract = [];
 
     private readonly ConditionalWeakTable<Type, TypedId> _ids = [];
     private readonly ConditionalWeakTable<Type, PlainType> _plainTypes = [];
     private readonly JsonSerializerContext _context;
-    private readonly InferredJson? _inferred;
 
-    private StateJson(JsonSerializerContext context, bool hasContract)
+    private StateJson(JsonSerializerContext context)
     {
         _context = context;
-        HasContract = hasContract;
         var types = JsonTypeInfoResolver.Combine(context, Basics.Default);
         Options = new JsonSerializerOptions(context.Options)
         {
-            TypeInfoResolver = hasContract
-                ? types.WithAddedModifier(PlainData.Adjust).WithAddedModifier(Guard)
-                    .WithAddedModifier(ExactValues.Adjust)
-                : types.WithAddedModifier(Guard).WithAddedModifier(PropertyModel.AdjustSetters)
-                    .WithAddedModifier(Calculation.OmitFailures),
-            // UnknownMembers takes out what it can keep. Anything else would be lost at the next change.
+            TypeInfoResolver = types.WithAddedModifier(PlainData.Adjust).WithAddedModifier(Guard)
+                .WithAddedModifier(ExactValues.Adjust),
+            // A command or an answer need not be plain data. It would lose such a property in silence.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
             RespectRequiredConstructorParameters = true,
             Converters = { new ExactValues.Text() },
         };
-        if (hasContract)
-        {
-            Commands = new(Options, types);
-            Options.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
-            Options.PropertyNameCaseInsensitive = false;
-            ExactValues.AddTo(Options);
-            Options.MakeReadOnly();
-        }
+        Commands = new(Options, types);
+        Options.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
+        Options.PropertyNameCaseInsensitive = false;
+        ExactValues.AddTo(Options);
+        Options.MakeReadOnly();
         Stored = new StoredJson(this, context, Options);
-        _inferred = hasContract ? null : new(this, Stored, Options);
-        Shapes = new TypeShapes(context, this);
     }
 
     /// <summary>Knows no type of an application.</summary>
     public static JsonSerializerContext BasicContext => Basics.Default;
 
-    /// <summary>Whether it serves a <see cref="ContractState"/>.</summary>
-    public bool HasContract { get; }
-
     public JsonSerializerOptions Options { get; }
 
-    /// <summary>Null without the contract, where its usual JSON identifies a command.</summary>
-    public CommandIdentity? Commands { get; }
+    public CommandIdentity Commands { get; }
 
     public StoredJson Stored { get; }
 
-    public InferredJson Inferred =>
-        _inferred ?? throw new InvalidOperationException("A state with the contract uses no inference.");
-
-    public TypeShapes Shapes { get; }
-
-    /// <summary>The same types as a state without the contract has them.</summary>
-    public StateJson WithoutContract => Of(_context, hasContract: false);
-
-    public static StateJson Of(JsonSerializerContext context, bool hasContract) =>
-        (hasContract ? s_knownWithContract : s_known).GetValue(context, each => new(each, hasContract));
+    public static StateJson Of(JsonSerializerContext context) => s_known.GetValue(context, static each => new(each));
 
     /// <summary>The name of a field in the source, also if the compiler has generated the field.</summary>
     public static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest.Split('>')[0] : field.Name;
@@ -89,9 +65,6 @@ internal sealed partial class StateJson
     public static FieldInfo? FieldOf(JsonPropertyInfo property) =>
         property.DeclaringType.GetFields(DeclaredFields).FirstOrDefault(each => Stores(property, each));
 
-    public static StateFormatException Unreadable(Type type, object what, string remedy, Exception cause) =>
-        new($"{type.Name} cannot be read from {what}: {cause.Message}{remedy}", cause);
-
     public JsonTypeInfo ContractOf(Type type) => Options.TryGetTypeInfo(type, out var contract)
         ? contract
         : throw new StateFormatException(AdviceForUnlisted(type));
@@ -103,10 +76,6 @@ internal sealed partial class StateJson
     public JsonTypeInfo? DeclarationOf(Type type) => _context.GetTypeInfo(type) ?? Basics.Default.GetTypeInfo(type);
 
     public PlainType PlainTypeOf(Type type) => _plainTypes.GetOrAdd(type, static (each, self) => new(each, self), this);
-
-    /// <summary>The JSON of a value, without the omission of a null that would be read as another value.</summary>
-    public byte[] WriteWithNulls(object? value, Type type) =>
-        HasContract ? Write(value, type) : Inferred.WriteWithNulls(value, type);
 
     /// <exception cref="StateFormatException">The type is no id.</exception>
     public TypedId IdOf(Type type) => _ids.GetOrAdd(type, static (each, self) => new(self.ContractOf(each)), this);
@@ -131,7 +100,8 @@ internal sealed partial class StateJson
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw Unreadable(type, what ?? "its own JSON", remedy, e);
+            throw new StateFormatException(
+                $"{type.Name} cannot be read from {what ?? "its own JSON"}: {e.Message}{remedy}", e);
         }
     }
 
@@ -151,8 +121,7 @@ internal sealed partial class StateJson
     }
 
     /// <inheritdoc cref="CanonicalJson"/>
-    public byte[] CanonicalOf(byte[] json, Type type) =>
-        CanonicalJson.Of(json, HasContract ? ContractOf(type) : null);
+    public byte[] CanonicalOf(byte[] json, Type type) => CanonicalJson.Of(json, ContractOf(type));
 
     public static string SourceNameOf(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(SourceNameOf))}>"

@@ -9,11 +9,10 @@ namespace Synod.Contracts.Typed;
 /// <param name="Path">Its <see cref="JsonPlace.Path"/>.</param>
 /// <param name="Type">The enum.</param>
 /// <param name="Number">The number.</param>
-/// <param name="Upgrades">The version of the format whose enum the number belongs to.</param>
-internal readonly record struct StoredEnum(string Path, Type Type, Int128 Number, uint Upgrades)
+internal readonly record struct StoredEnum(string Path, Type Type, Int128 Number)
 {
     /// <summary>The distinct values.</summary>
-    public static List<StoredEnum> AllOf(List<JsonPlace> places, Func<JsonNode, uint> upgradesOf)
+    public static List<StoredEnum> AllOf(List<JsonPlace> places)
     {
         List<StoredEnum> all = [];
         foreach (var place in places)
@@ -22,7 +21,7 @@ internal readonly record struct StoredEnum(string Path, Type Type, Int128 Number
                 value.TryGetValue(out JsonElement parsed) ? parsed.GetRawText() : value.ToJsonString(),
                 CultureInfo.InvariantCulture, out var number))
             {
-                all.Add(new(place.Path, place.Contract.Type, number, upgradesOf(value)));
+                all.Add(new(place.Path, place.Contract.Type, number));
             }
         }
         return all.Count > 1 ? [.. all.Distinct()] : all;

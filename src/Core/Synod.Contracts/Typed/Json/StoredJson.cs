@@ -12,8 +12,8 @@ internal sealed class StoredJson(StateJson plain, JsonSerializerContext context,
 
     public JsonNode? Parse(byte[] json) => JsonNode.Parse(json, null, new() { MaxDepth = options.MaxDepth });
 
-    public List<StoredEnum> EnumsOf(byte[] json, Type type, uint upgrades) => HasEnums(type)
-        ? StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), plain.ContractOf(type), HasEnums), _ => upgrades)
+    public List<StoredEnum> EnumsOf(byte[] json, Type type) => HasEnums(type)
+        ? StoredEnum.AllOf(JsonPlace.AllOf(Parse(json), plain.ContractOf(type), HasEnums))
         : [];
 
     public bool HasEnums(Type type) =>

@@ -9,8 +9,6 @@ namespace Synod.Contracts.Typed;
 /// <param name="To">The key after the last one; null for no bound.</param>
 internal readonly record struct RowSpan(string Table, string? Index = null, string? From = null, string? To = null)
 {
-    public bool IsWholeTable => this == new RowSpan(Table);
-
     public int Bytes => (4 * sizeof(uint))
         + (sizeof(char) * (Table.Length + (Index?.Length ?? 0) + (From?.Length ?? 0) + (To?.Length ?? 0)));
 

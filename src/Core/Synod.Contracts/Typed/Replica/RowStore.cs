@@ -9,13 +9,13 @@ namespace Synod.Contracts.Typed;
 /// </summary>
 internal sealed class RowStore
 {
-    /// <summary>The version of transactions and snapshots that the release 0.2.0 has.</summary>
+    /// <summary>The version of transactions and snapshots without ranges, indexes and ids.</summary>
     public const byte FirstFormat = 1;
 
     /// <summary>The version of transactions with ranges or a new index, and of snapshots with an index.</summary>
     public const byte IndexFormat = 2;
 
-    /// <summary>The same with an index on an inner property, for which 0.4.0 would derive other entries.</summary>
+    /// <summary>The same with an index on an inner property.</summary>
     public const byte InnerIndexFormat = 3;
 
     /// <summary>The version of transactions and snapshots with an <see cref="IdTable"/>.</summary>

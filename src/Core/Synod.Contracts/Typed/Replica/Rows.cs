@@ -13,13 +13,16 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
     /// <summary>The answers of commands with a request id.</summary>
     public const string Answers = "$answers";
 
-    /// <summary>Begins the names of the tables of <see cref="EnumNames"/>.</summary>
+    /// <summary>
+    /// Begins the names of the tables in which versions without the contract have stored the members of enums. A key
+    /// is a number of upgrades and a path, and a row looks like <c>{"0":"New","1":"Paid|Settled"}</c>.
+    /// </summary>
     public const string Enums = "$enums/";
 
     /// <summary>The <see cref="IndexDefinition"/> of each index that the replicas keep.</summary>
     public const string Indexes = "$indexes";
 
-    /// <summary>Each <see cref="TableShape"/> in which a row was ever written.</summary>
+    /// <summary>Each <see cref="TableShape"/> in which a version without the contract has written.</summary>
     public const string Shapes = "$shapes";
 
     /// <summary>The <see cref="Catalog"/> of each table of a <see cref="ContractState"/>.</summary>
@@ -79,7 +82,7 @@ internal readonly record struct RowKey(string Table, string Key) : IComparable<R
 /// <param name="Json">The value. The array never changes.</param>
 /// <param name="Upgrades">
 /// The number of upgrades that its writer had: the version of its format. A kept answer has the
-/// checksum of its enums here, or 0 if the release 0.2.0 has written it.
+/// checksum of its enums here, or 0 if it needs none or is of format 5.
 /// </param>
 /// <param name="Stamp">The revision that wrote it; 0 until it is committed.</param>
 internal sealed record Row(byte[] Json, uint Upgrades, ulong Stamp = 0)

@@ -36,9 +36,6 @@ internal sealed record StoredTable(RowTree Rows, long RowsBytes, StoredIndex[] I
             Indexes.Length == 0 ? Indexes : Array.ConvertAll(Indexes, index => index.With(key, old, row)));
     }
 
-    public StoredTable Emptied() =>
-        new(RowTree.Empty, 0, Array.ConvertAll(Indexes, static each => StoredIndex.Of(each.Definition, RowTree.Empty)));
-
     public StoredTable WithIndex(IndexDefinition definition, bool exists, PreparedIndexes? prepared = null)
     {
         var others = Indexes.Where(index => index.Definition.Name != definition.Name);

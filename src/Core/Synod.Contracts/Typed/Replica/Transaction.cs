@@ -20,14 +20,14 @@ internal sealed record Transaction(ulong Writer, uint Conflicts)
 
     /// <summary>
     /// The new rows in the order of their commands; null for a removed one. A key can repeat, because subscribers see
-    /// each step. The release 0.2.0 applies only the last one, with the same result.
+    /// each step.
     /// </summary>
     public List<(RowKey Key, Row? Row)> Writes { get; } = [];
 
     /// <summary>Null without a request id, and before the gate of format 9.</summary>
     public IdChanges? Ids { get; set; }
 
-    /// <summary>A transaction has the first format unless the release 0.2.0 would apply it differently.</summary>
+    /// <summary>The lowest format that can hold it.</summary>
     public byte Format => Ids is not null ? RowStore.IdFormat
         : Writes.Exists(IsOfIndex) ? Writes.Where(IsOfIndex).Max(static write => IndexDefinition.FormatOf(write.Row))
         : Spans.Count > 0 ? RowStore.IndexFormat : RowStore.FirstFormat;

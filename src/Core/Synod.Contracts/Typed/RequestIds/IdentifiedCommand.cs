@@ -6,7 +6,7 @@ namespace Synod.Contracts.Typed;
 /// <summary>A command with a request id. It writes the row of its answer, and recognizes its repetitions.</summary>
 /// <remarks>
 /// The row has the checksum of the command, the JSON of the answer or a <see cref="KeptRefusal"/>, a zero and an
-/// <see cref="AnswerNote"/>. The release 0.2.0 has stored only the first two.
+/// <see cref="AnswerNote"/>. Format 5 has only the first two.
 /// </remarks>
 internal sealed class IdentifiedCommand
 {
@@ -14,7 +14,7 @@ internal sealed class IdentifiedCommand
     private readonly CommandTypes _types;
     private readonly byte[] _bytes;
 
-    /// <summary>The JSON as its caller has spelled it. Older releases compare only this.</summary>
+    /// <summary>The JSON as its caller has spelled it. Rows of format 8 are compared by this.</summary>
     private readonly byte[] _spelled;
     private readonly byte[] _canonical;
 
@@ -26,7 +26,7 @@ internal sealed class IdentifiedCommand
         _json = json;
         _types = types;
         _bytes = bytes;
-        _spelled = json.Commands?.Of(command) ?? bytes;
+        _spelled = json.Commands.Of(command);
         _canonical = json.CanonicalOf(_spelled, types.Command);
         _checksum = ChecksumOf(_spelled);
         Key = new(RowKey.Answers, requestId);
@@ -48,13 +48,13 @@ internal sealed class IdentifiedCommand
 
     public Row RowOfAnswer(object? answer, UnitOfWork work, bool isBehindGate)
     {
-        var note = NoteOf(isBehindGate ? _canonical : _spelled, _json);
-        var (written, enums) = _types.AnswersIn(work).Write(answer, note);
+        var note = NoteOf(isBehindGate ? _canonical : _spelled);
+        var (written, enums) = new KeptAnswers(work, _types.Answer).Write(answer, note);
         return new Row(RecordOf(written, note), enums is null ? 0 : ChecksumWith(enums));
     }
 
     public Row RowOfRefusal(Exception error) =>
-        new(RecordOf(KeptRefusal.Write(error, _json), NoteOf(_canonical, _json)), 0);
+        new(RecordOf(KeptRefusal.Write(error, _json), NoteOf(_canonical)), 0);
 
     /// <summary>Returns the first answer, or throws the first exception.</summary>
     /// <param name="kept">Null if the answer is dropped.</param>
@@ -81,8 +81,7 @@ internal sealed class IdentifiedCommand
         throw new RequestAlreadyDoneException(Key.Key);
     }
 
-    private AnswerNote NoteOf(byte[] command, StateJson json) =>
-        AnswerNote.Of(_types.Command, command, _types.Answer, json);
+    private AnswerNote NoteOf(byte[] command) => AnswerNote.Of(_types.Command, command, _types.Answer, _json);
 
     private byte[] RecordOf(byte[] content, AnswerNote note)
     {
@@ -98,8 +97,7 @@ internal sealed class IdentifiedCommand
         var note = end < 0 ? null : AnswerNote.Read(content.AsMemory(end + 1)) with { Stamp = kept.Stamp };
         var stored = end < 0 ? content : content[..end];
         var checksum = BinaryPrimitives.ReadUInt32LittleEndian(kept.Json);
-        var isIdentical = hasEqualValues || checksum == _checksum;
-        if (!isIdentical)
+        if (!hasEqualValues && checksum != _checksum)
         {
             RequireOtherVersion(note, checksum);
         }
@@ -108,41 +106,36 @@ internal sealed class IdentifiedCommand
             throw refusal;
         }
         var what = $"the answer to the request id {Key.Key}";
-        var (answer, enums) = _types.AnswersIn(work).Read(stored, note, what);
-        // The checksum also covers the command. Released programs may change its enums, and still get their answers.
-        var isComparable = kept.Upgrades != 0 && (isIdentical || _json.HasContract);
-        return !isComparable || enums is null || kept.Upgrades == ChecksumWith(enums)
+        var (answer, enums) = new KeptAnswers(work, _types.Answer).Read(stored, note, what);
+        // The checksum also covers the enums of the command.
+        return kept.Upgrades == 0 || enums is null || kept.Upgrades == ChecksumWith(enums)
             ? answer
             : throw new StateFormatException(
                 $"{_types.Answer.Name} cannot be read from {what}: an enum in it or in {Name} has changed."
-                + IAnswers.Remedy);
+                + KeptAnswers.Remedy);
     }
 
     private void RequireOtherVersion(AnswerNote? kept, uint keptChecksum)
     {
-        var json = _json;
-        byte[][] spellings = [_canonical, _spelled];
-        if (json.HasContract && kept is { Objects: null })
+        if (kept?.Objects is null)
         {
-            // The contract gives each class another shape, and a note of 0.4.0 lacks the keys of dictionaries. So a
-            // further key would look like a new property, unless the command is described as in that release.
-            json = json.WithoutContract;
-            spellings = [json.Write(_json.Read(_bytes, _types.Command), _types.Command)];
-            if (ChecksumOf(spellings[0]) == keptChecksum)
+            // Up to format 7, a note lacks the keys of dictionaries, so a further key would look like a new property.
+            var command = _json.Read(_bytes, _types.Command)!;
+            if (_json.Commands.InFormat7(command) is not { } spelled || ChecksumOf(spelled) != keptChecksum)
             {
-                return;
+                throw new RequestIdReusedException(Key.Key, Doubt);
             }
+            return;
         }
-        var own = Array.ConvertAll(spellings, spelling => NoteOf(spelling, json));
-        if (kept is null || !Array.Exists(own, note => kept.IsOtherVersionOf(note, _types.All, json.HasContract)))
+        AnswerNote[] own = [NoteOf(_canonical), NoteOf(_spelled)];
+        if (!Array.Exists(own, note => kept.IsOtherVersionOf(note, _types.All)))
         {
-            var isCertain = kept is not null && (kept.Shape == own[0].Shape || !_json.HasContract);
-            throw new RequestIdReusedException(Key.Key, isCertain ? "" : Doubt);
+            throw new RequestIdReusedException(Key.Key, kept.Shape == own[0].Shape ? "" : Doubt);
         }
     }
 
     private uint ChecksumOf(byte[] command) => Crc32C.Of(command, Crc32C.Of(Encoding.UTF8.GetBytes(Name)));
 
     private uint ChecksumWith(List<StoredEnum> answer) =>
-        StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_spelled, _types.Command, 0)));
+        StoredEnum.ChecksumOf(answer.Concat(_json.Stored.EnumsOf(_spelled, _types.Command)));
 }

@@ -51,11 +51,11 @@ internal sealed class Subscription<T>(StateJson json, RowRange<T> range, ChangeL
             var (wasIn, isIn) = (Contains(key, old, present), Contains(key, row, present));
             if (wasIn || isIn)
             {
-                codec ??= RowCodec.ForReading(present, json);
+                codec ??= new RowCodec(present, json);
                 (changes ??= []).Add(new(
                     !wasIn ? RowChangeKind.Added : isIn ? RowChangeKind.Changed : RowChangeKind.Removed, key.Key,
-                    wasIn ? (T)codec.Read(key, old!, _range.Format).Value! : default,
-                    isIn ? (T)codec.Read(key, row!, _range.Format).Value! : default));
+                    wasIn ? (T)codec.ValueOf(key, old!, _range.Format)! : default,
+                    isIn ? (T)codec.ValueOf(key, row!, _range.Format)! : default));
             }
         }
         return changes;

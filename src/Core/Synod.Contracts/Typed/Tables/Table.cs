@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Synod.Contracts.Typed;
 
 /// <summary>
-/// The values of a <see cref="TypedStateMachine"/> by key, in the ordinal order of the keys. A command may also change
+/// The values of a <see cref="ContractState"/> by key, in the ordinal order of the keys. A command may also change
 /// a value in place, and may change the table while it enumerates it.
 /// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
@@ -78,9 +78,7 @@ public sealed class Table<T> : RowSequence<KeyValuePair<string, T>>, IReadOnlyDi
     }
 
     /// <summary>An index. Return it from a property of the state, so that the cluster builds it at the start.</summary>
-    /// <param name="property">
-    /// The <c>nameof</c> a property of the rows. A <see cref="ContractState"/> also takes <c>"Address.City"</c>.
-    /// </param>
+    /// <param name="property">The <c>nameof</c> a property of the rows, or a path like <c>"Address.City"</c>.</param>
     /// <param name="further">Properties that order the rows with equal values in the earlier ones.</param>
     public TableIndex<T> Index(string property, params string[] further) =>
         new(_work, _format, IndexKind.Plain, [property, .. further]);
@@ -106,7 +104,7 @@ public sealed class Table<T> : RowSequence<KeyValuePair<string, T>>, IReadOnlyDi
     private RowKey KeyOf(string key) => new(_format.Table, key ?? throw new ArgumentNullException(nameof(key)));
 }
 
-/// <summary>A single value of a <see cref="TypedStateMachine"/>.</summary>
+/// <summary>A single value of a <see cref="ContractState"/>.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class Cell<T> : IDeclaration
     where T : notnull

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>What a type reads if a row lacks a property. The names are stored.</summary>
+/// <summary>What a type without the contract has read for an absent property. The names are stored.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Absence>))]
 internal enum Absence
 {

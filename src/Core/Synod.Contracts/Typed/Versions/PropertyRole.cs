@@ -2,11 +2,11 @@ using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>What a type does with the JSON of a property. The names are stored.</summary>
+/// <summary>What a type does with the JSON of a property. The shapes of formats 7 and 8 have these names.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<PropertyRole>))]
 internal enum PropertyRole
 {
-    /// <summary>The shapes of the release 0.3.0 have no roles.</summary>
+    /// <summary>The shapes of format 6 have no roles.</summary>
     Unknown,
 
     /// <summary>It is written and read.</summary>

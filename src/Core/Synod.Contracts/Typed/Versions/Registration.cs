@@ -10,7 +10,7 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax, IdRules
 
     private readonly RowTrial _trial = new();
 
-    /// <summary>Why the last run has refused this version of a <see cref="ContractState"/>, or null.</summary>
+    /// <summary>Why the last run has refused this version, or null.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>Why the last run has kept the old format although all members have this version, or null.</summary>
@@ -38,14 +38,7 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax, IdRules
             .ToLookup(each => members.HasLeft(each.Member));
         var indexes = Array.ConvertAll(work.Schema.Indexes, static index => index.Definition);
         var own = new InstanceShape(work.Schema.Tables, [.. indexes.Select(static i => i.Name)], bytesMax, indexes);
-        if (work.Json.HasContract)
-        {
-            Refusal = Admit(work);
-        }
-        else
-        {
-            InferredVersions.Record(work, members, [.. hasLeft[false], (members.Self, own)]);
-        }
+        Refusal = Admit(work);
         if (Refusal is not null)
         {
             // It still says what it has. Otherwise members that all start with a new version would wait for each other.
@@ -83,7 +76,7 @@ internal sealed class Registration(UpkeepMembers members, long bytesMax, IdRules
         if (problem is not null)
         {
             // A running version stays in service. It keeps the old format, so that a rollback is still possible.
-            return admission.IsRunning ? null : problem;
+            return admission.IsRunning ? null : problem + (admission.IsMove ? RowRepair.Advice : "");
         }
         work.Reads.AddRange(work.Schema.Tables.Select(static table => new RowKey(RowKey.Formats, table.Name)));
         foreach (var (key, row) in admission.Records)

@@ -53,16 +53,6 @@ internal sealed record RowFormat(string Table, string? Part, Type Type, Func<Jso
         Func<JsonNode, JsonNode> Suspended(Func<JsonNode, JsonNode> upgrade, int version) =>
             version >= written && upgrade.Target is PropertyRemoval removal ? removal.Hide : upgrade;
     }
-
-    public JsonNode Downgrade(JsonNode value, uint version) => Upgrades.Skip((int)version).Reverse()
-        .Aggregate(value, static (node, upgrade) => RowUpgrade.DowngradeOf(upgrade)!(node));
-
-    public JsonNode Upgrade(JsonNode value, uint version) =>
-        Upgrades.Skip((int)version).Aggregate(value, static (node, upgrade) => upgrade(node));
-
-    public static StateFormatException NeedsNewVersion(object what) => new(
-        $"{what} does not survive the downgrade to the format that the other instances have. It can be stored when "
-        + "all members of the cluster run this version of the application.");
 }
 
 /// <summary>Declares the upgrades of the answers that are kept for request ids.</summary>

@@ -21,9 +21,7 @@ public static class RowUpgrade
     }
 
     /// <summary>Renames a property. Its indexes cover the rows of both formats.</summary>
-    /// <param name="from">
-    /// The old name in the JSON. A <see cref="ContractState"/> also takes a path, such as <c>Lines[].Price</c>.
-    /// </param>
+    /// <param name="from">The old name in the JSON, or a path such as <c>Lines[].Price</c>.</param>
     /// <param name="to">The new name in the JSON.</param>
     public static Func<JsonNode, JsonNode> Rename(string from, string to)
     {
@@ -62,8 +60,8 @@ public static class RowUpgrade
     }
 
     /// <summary>
-    /// Allows a conversion to lose data on purpose. Otherwise a <see cref="ContractState"/> refuses a conversion
-    /// whose way back does not give the stored value.
+    /// Allows a conversion to lose data on purpose. Otherwise the cluster refuses a conversion whose way back does
+    /// not give the stored value.
     /// </summary>
     /// <param name="conversion">The result of <see cref="Convert"/> or <see cref="TwoWay"/>.</param>
     public static Func<JsonNode, JsonNode> Lossy(Func<JsonNode, JsonNode> conversion)
@@ -79,12 +77,6 @@ public static class RowUpgrade
         _ when RowPath.NameOf(path) is null => ConverterOf(RowPath.ParentOf(path)),
         _ => $"RowUpgrade.Convert(\"{RowPath.Shown(path)}\", ...)",
     };
-
-    /// <summary>The call that removes the property at a path.</summary>
-    internal static string RemoverOf(string path) => new UpgradeShape(Removed: RowPath.Shown(path)).ToString();
-
-    /// <summary>The method that renames a property of the object with this path.</summary>
-    internal static string RenamerIn(string path) => $"RowUpgrade.{(path == "$" ? nameof(Rename) : nameof(TwoWay))}";
 
     /// <summary>Null for a plain function.</summary>
     internal static Func<JsonNode, JsonNode>? DowngradeOf(Func<JsonNode, JsonNode> upgrade) =>

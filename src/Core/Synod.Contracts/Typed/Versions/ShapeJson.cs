@@ -10,7 +10,7 @@ namespace Synod.Contracts.Typed;
 /// <param name="Tables">Its tables, cells and upgraded answers.</param>
 /// <param name="Indexes">The names of its indexes. An index exists while a member names it.</param>
 /// <param name="BytesMax">Its limit for <see cref="Rows.Bytes"/>.</param>
-/// <param name="Definitions">Its indexes, for <see cref="PreparedIndexes"/>. A row of 0.3.0 has none.</param>
+/// <param name="Definitions">Its indexes, for <see cref="PreparedIndexes"/>. A row of format 6 has none.</param>
 /// <param name="IsRefused">Whether the <see cref="Admission"/> has refused it, so that it uses no row.</param>
 internal sealed record InstanceShape(
     TableShape[] Tables, string[] Indexes, long BytesMax, IndexDefinition[]? Definitions = null,
@@ -24,6 +24,8 @@ internal sealed record InstanceShape(
 
     /// <summary>The tables that its member uses, or will use again after a rollback.</summary>
     internal TableShape[]? Admitted => IsRefused ? Before : Tables;
+
+    internal bool HasContract => Array.Exists(Tables, static table => table.HasContract);
 
     public static InstanceShape? Of(string member, Rows rows) =>
         rows.Find(new(RowKey.Instances, member)) is { } row ? ShapeJson.Read<InstanceShape>(row) : null;

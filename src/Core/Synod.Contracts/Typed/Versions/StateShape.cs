@@ -14,13 +14,11 @@ public sealed class StateShape
 
     internal StateShape(TableShape[] tables) => _tables = tables;
 
-    private bool HasContract => Array.Exists(_tables, static table => table.HasContract);
-
     /// <summary>The shape of what a class declares in its properties.</summary>
     /// <typeparam name="T">The state.</typeparam>
     /// <exception cref="StateFormatException">The class has a mistake.</exception>
     public static StateShape Of<T>()
-        where T : TypedStateMachine, new() => new(new T().Schema.Tables);
+        where T : ContractState, new() => new(new T().Schema.Tables);
 
     /// <summary>Reads what <see cref="ToString"/> has written.</summary>
     /// <exception cref="FormatException">The text is no shape.</exception>
@@ -41,61 +39,20 @@ public sealed class StateShape
     }
 
     /// <summary>
-    /// What one of the two versions could write, and the other could not read. Each line names table and property. It
-    /// is empty if they can run side by side. It sees declarations, but not the code in accessors, constructors,
-    /// converters and <see cref="RowUpgrade.TwoWay"/>. For a <see cref="ContractState"/>, it lists why a cluster that
-    /// runs the other version would refuse this one.
+    /// Why a cluster that runs the other version would refuse this one. Each line names table and property. It sees
+    /// declarations, but neither rows nor the code in converters and conversions.
     /// </summary>
     public IReadOnlyList<string> ConflictsWith(StateShape other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        if (HasContract)
-        {
-            return [.. Admission.ProblemsBeside(_tables, other._tables), .. RenamedTables(other)];
-        }
-        var doubts =
-            from own in _tables
-            join same in other._tables on own.Name equals same.Name
-            where own.HasRoles && same.HasRoles // A test with a file of the release 0.3.0 must still pass.
-            where Math.Max(own.Values.Length, same.Values.Length) >= TypeShapes.PathsMax
-            select $"{own.Name}: its type has too many paths for a comparison; test it with TestState.StartBeside";
-        return [.. Compare(other), .. doubts];
-    }
-
-    /// <inheritdoc cref="ConflictsWith(StateShape)"/>
-    /// <param name="other">The earlier version.</param>
-    /// <param name="allowNewEnumMembers">
-    /// Accepts the subtypes and the members of enums that this version adds. Store none of them while the earlier
-    /// version runs, because it refuses such a row. A removed, renamed or renumbered one is still a conflict.
-    /// </param>
-    public IReadOnlyList<string> ConflictsWith(StateShape other, bool allowNewEnumMembers)
-    {
-        ArgumentNullException.ThrowIfNull(other);
-        return (allowNewEnumMembers && !HasContract ? WithoutNewMembers(other) : this).ConflictsWith(other);
+        return [.. Admission.ProblemsBeside(_tables, other._tables), .. RenamedTables(other)];
     }
 
     /// <summary>The shape as JSON, for a file beside the tests.</summary>
     public override string ToString() =>
         JsonSerializer.Serialize(_tables, s_indented.GetTypeInfo(typeof(TableShape[])));
 
-    /// <summary>
-    /// The health check reports only these, because an unchanged application can have doubts. A new member of an enum
-    /// is harmless until a row has it, and the check of the rows reports that.
-    /// </summary>
-    internal IReadOnlyList<string> CertainConflictsWith(StateShape other) =>
-        WithoutNewMembers(other).Compare(other.WithoutNewMembers(this));
-
-    private StateShape WithoutNewMembers(StateShape other) => new(Array.ConvertAll(
-        _tables, own => own.WithoutNewMembers(Array.Find(other._tables, same => same.Name == own.Name) ?? own)));
-
     private static string NameOf(TableShape table) => table.Name;
-
-    private List<string> Compare(StateShape other) =>
-    [
-        .. _tables.Join(other._tables, NameOf, NameOf, TableComparison.ConflictsWith)
-            .SelectMany(static conflicts => conflicts),
-        .. RenamedTables(other),
-    ];
 
     private IEnumerable<string> RenamedTables(StateShape other) =>
         from own in _tables.Select(NameOf).Except(other._tables.Select(NameOf))

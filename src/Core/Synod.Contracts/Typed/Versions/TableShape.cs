@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
@@ -7,16 +6,17 @@ namespace Synod.Contracts.Typed;
 /// <remarks>The key is a <see cref="TypedId.Kind"/>, or null for plain texts.</remarks>
 internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueShape[] Values, string? Key = null)
 {
-    /// <summary>False for a shape of the release 0.3.0.</summary>
+    /// <summary>False for a shape of format 6.</summary>
     [JsonIgnore]
     public bool HasRoles => Values is [{ Role: not PropertyRole.Unknown }, ..];
 
+    /// <summary>False in a stored shape that waits for the <see cref="ContractMove"/>.</summary>
     public bool HasContract { get; init; }
 
-    /// <summary>With the contract: the paths in its indexes.</summary>
+    /// <summary>The paths in its indexes.</summary>
     public string[]? Indexed { get; init; }
 
-    /// <summary>With the contract: the paths in its unique indexes.</summary>
+    /// <summary>The paths in its unique indexes.</summary>
     public string[]? Unique { get; init; }
 
     internal int Version => Upgrades.Length;
@@ -32,19 +32,13 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
         Name.StartsWith(RowKey.Cells, StringComparison.Ordinal) ? Name[(RowKey.Cells.Length + 1)..] : null;
 
     public static TableShape Of(RowFormat format, StateJson json) => new(
-        format.Name, Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf), json.Shapes.Of(format.Type),
-        format.Id?.Invoke().Kind);
+        format.Name, Array.ConvertAll(format.Upgrades, RowUpgrade.ShapeOf), json.PlainTypeOf(format.Type).Values,
+        format.Id?.Invoke().Kind)
+    {
+        HasContract = true,
+    };
 
-    public static RowKey KeyOf(RowFormat format, StateJson json) => KeyOf(format, json.Shapes.ChecksumOf(format.Type));
-
-    public static RowKey KeyOf(RowFormat format, uint checksum) => new(
-        RowKey.Shapes, string.Create(CultureInfo.InvariantCulture, $"{format.Name}/{format.Version}/{checksum:x8}"));
-
-    /// <summary>The shapes in which rows of a table were written. The release 0.2.0 has stored none.</summary>
-    public static IEnumerable<TableShape> StoredIn(Rows rows, string name) =>
-        StampedIn(rows, name).Select(static each => each.Shape);
-
-    /// <summary>The same, each with the revision that has stored it.</summary>
+    /// <summary>The shapes in which versions without the contract have written a table. Format 5 has none.</summary>
     public static IEnumerable<(TableShape Shape, ulong Stamp)> StampedIn(Rows rows, string name) =>
         rows.Of(RowKey.Shapes).Between(name + "/", RowSpan.After(name + "/"))
             .Select(static entry => (Shape: ShapeJson.Read<TableShape>(entry.Row), entry.Row.Stamp))

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>An upgrade is a delegate in the released API, so its target carries the rest.</summary>
+/// <summary>An upgrade is a delegate in the public API, so its target carries the rest.</summary>
 internal abstract class TwoWayUpgrade
 {
     public abstract UpgradeShape Shape { get; }

@@ -46,7 +46,7 @@ internal static class Upkeep
     {
         if (FirstUnconverted(work.Machine, work.Rows) is var (format, _))
         {
-            Rewrite(work, format, UnconvertedIn(work.Json, work.Rows, format).Take(RowsMax));
+            Rewrite(work, format, UnconvertedIn(work.Rows, format).Take(RowsMax));
         }
     })
     {
@@ -54,11 +54,11 @@ internal static class Upkeep
     };
 
     /// <summary>The row with which <see cref="StoreConversions"/> begins; null if it is done.</summary>
-    public static (RowFormat Format, string Key)? FirstUnconverted(TypedStateMachine machine, Rows rows)
+    public static (RowFormat Format, string Key)? FirstUnconverted(ContractState machine, Rows rows)
     {
         foreach (var format in machine.Schema.Formats)
         {
-            if (UnconvertedIn(machine.Json, rows, format).FirstOrDefault() is { } key)
+            if (UnconvertedIn(rows, format).FirstOrDefault() is { } key)
             {
                 return (format, key);
             }
@@ -98,9 +98,9 @@ internal static class Upkeep
     });
 
     /// <summary>While an upgrade is pending, a write would take its way back, which can lose data on purpose.</summary>
-    private static IEnumerable<string> UnconvertedIn(StateJson json, Rows rows, RowFormat format)
+    private static IEnumerable<string> UnconvertedIn(Rows rows, RowFormat format)
     {
-        if (!json.HasContract || format.Table == RowKey.Answers || format.WrittenVersionIn(rows) < format.Version)
+        if (format.Table == RowKey.Answers || format.WrittenVersionIn(rows) < format.Version)
         {
             return [];
         }
@@ -128,14 +128,7 @@ internal static class Upkeep
             {
                 return;
             }
-            if (work.Json.HasContract)
-            {
-                work.Set(place, value, format); // The object has all of the row, so one conversion is enough.
-            }
-            else if (work.TryGet<object>(place, format, out var held))
-            {
-                work.Set(place, held, format);
-            }
+            work.Set(place, value, format);
         }
     }
 
@@ -147,9 +140,9 @@ internal static class Upkeep
         public string Name => name;
 
         /// <summary>Answers <see cref="IsDue"/> for a step that is too costly to try.</summary>
-        public Func<TypedStateMachine, Rows, bool>? HasWork { get; init; }
+        public Func<ContractState, Rows, bool>? HasWork { get; init; }
 
-        public object? Run(TypedStateMachine machine, UnitOfWork work)
+        public object? Run(ContractState machine, UnitOfWork work)
         {
             run(work);
             return null;
@@ -157,14 +150,14 @@ internal static class Upkeep
 
         /// <summary>Whether it would change these rows. An idle cluster sends nothing.</summary>
         /// <exception cref="StateFormatException">A row cannot be read or written.</exception>
-        public bool IsDue(TypedStateMachine machine, Rows rows)
+        public bool IsDue(ContractState machine, Rows rows)
         {
             if (HasWork is not null)
             {
                 return HasWork(machine, rows);
             }
             var work = new UnitOfWork(rows, machine, isReadOnly: false);
-            return UnitOfWork.Run(ref work, each => Run(machine, each)).Changes.Count > 0;
+            return work.Run(each => Run(machine, each)).Changes.Count > 0;
         }
     }
 }

@@ -2,7 +2,11 @@ using System.Text.Json.Serialization;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>One place in the JSON of a type. The release 0.3.0 has stored only the first four values.</summary>
+/// <summary>One place in the JSON of a type.</summary>
+/// <remarks>
+/// Only a stored shape from before the contract has another role than <see cref="PropertyRole.Stored"/>, or says what
+/// is required, absent, omitted or derived. In format 6, it has only the first four values.
+/// </remarks>
 /// <param name="Path">Its <see cref="JsonPlace.Path"/>.</param>
 /// <param name="Type">What it holds. It names no class of the application, because those may be renamed.</param>
 /// <param name="IsRequired">Whether the serializer refuses a value without it.</param>
@@ -12,12 +16,11 @@ namespace Synod.Contracts.Typed;
 /// <param name="IsOmitted">Whether null or 0 is left out.</param>
 /// <param name="CanBeNull">Whether an omitted value is null, and not 0.</param>
 /// <param name="Detail">What else two versions must agree on, such as the type of a dictionary's keys.</param>
-/// <param name="IsDerived">See <see cref="PropertyModel.IsDerived"/>.</param>
-/// <param name="HasOwnGetter">See <see cref="PropertyModel.HasOwnGetter"/>.</param>
+/// <param name="IsDerived">Whether it has a setter, although its value comes only from other properties.</param>
 internal sealed record ValueShape(
     string Path, string Type, bool IsRequired = false, string[]? Members = null,
     PropertyRole Role = PropertyRole.Unknown, Absence Absent = Absence.Zero, bool IsOmitted = false,
-    bool CanBeNull = false, string? Detail = null, bool IsDerived = false, bool HasOwnGetter = false)
+    bool CanBeNull = false, string? Detail = null, bool IsDerived = false)
 {
     public const string Object = "object";
     public const string List = "list";
@@ -26,9 +29,6 @@ internal sealed record ValueShape(
     public const string NumberEnum = "enum";
     public const string Subtype = "subtype";
     public const string TextEnum = "enum as text";
-
-    /// <summary>The detail of an object that cannot keep unknown properties.</summary>
-    public const string WithReferences = "with references";
 
     /// <summary>Begins the detail of a dictionary whose keys are no enum.</summary>
     public const string PlainKeys = "keys of ";
@@ -39,7 +39,7 @@ internal sealed record ValueShape(
     /// <summary>Precedes the name of the discriminator in the detail of an object.</summary>
     public const string SubtypesIn = "subtypes in ";
 
-    /// <summary>The JSON that an object without it reads. This and the next ones exist with the contract.</summary>
+    /// <summary>The JSON that an object without it reads.</summary>
     public string? Default { get; init; }
 
     /// <summary>Whether its default is that of a struct or a number, which a serializer can omit.</summary>

@@ -15,14 +15,14 @@ internal sealed class Application
         Design = design;
         Types = new(design);
         s_byOrder.Add(Types[Owner.Order], this);
-        State = Create<TypedStateMachine>(design.HasContract ? typeof(Depot<,>) : typeof(DepotWithoutContract<,>));
+        State = Create<ContractState>(typeof(Depot<,>));
     }
 
     public Design Design { get; }
 
     public EmittedTypes Types { get; }
 
-    public TypedStateMachine State { get; }
+    public ContractState State { get; }
 
     public StateShape Shape => new(State.Schema.Tables);
 
@@ -37,8 +37,8 @@ internal sealed class Application
         return copy;
     }
 
-    public IWork ListOrders(string requestId) => new StoredCommand<TypedStateMachine>(
-        State.Json, Create<ICommand<TypedStateMachine>>(typeof(ListOrders<,>)), requestId);
+    public IWork ListOrders(string requestId) => new StoredCommand<ContractState>(
+        State.Json, Create<ICommand<ContractState>>(typeof(ListOrders<,>)), requestId);
 
     public RowFormat FormatOf(RowKey key) => State.Schema.Formats.Single(format => format.Table == key.Table);
 

@@ -46,25 +46,10 @@ internal sealed class Depot<TOrder, TPart>() : ContractState(Application.Of<TOrd
     };
 }
 
-internal sealed class DepotWithoutContract<TOrder, TPart>() : TypedStateMachine(Application.Of<TOrder>().Types)
-    where TOrder : notnull, new()
-    where TPart : notnull
-{
-    public Table<TOrder> Orders => Table<TOrder>("orders");
-
-    public Table<long, TOrder> Archive => Table<long, TOrder>("archive");
-
-    public Cell<TOrder> Last => Cell("last", new TOrder());
-
-    public Table<TPart> Parts => Table<TPart>("parts");
-}
-
 /// <summary>Its answer has rows inside it.</summary>
-internal sealed record ListOrders<TOrder, TPart> : ICommand<TypedStateMachine, List<TOrder>>
+internal sealed record ListOrders<TOrder, TPart> : ICommand<ContractState, List<TOrder>>
     where TOrder : notnull, new()
     where TPart : notnull
 {
-    public List<TOrder> Apply(TypedStateMachine state) => state is Depot<TOrder, TPart> depot
-        ? [.. depot.Orders.Values]
-        : [.. ((DepotWithoutContract<TOrder, TPart>)state).Orders.Values];
+    public List<TOrder> Apply(ContractState state) => [.. ((Depot<TOrder, TPart>)state).Orders.Values];
 }

@@ -67,10 +67,9 @@ internal sealed class Design
         new(10, Owner.Card, "Limit", Kind.Amount), new(11, Owner.Order, "Days", Kind.Count),
     ];
 
-    public Design(IEnumerable<Edit> edits, Fault fault = Fault.None, bool hasContract = true)
+    public Design(IEnumerable<Edit> edits, Fault fault = Fault.None)
     {
         Fault = fault;
-        HasContract = hasContract;
         foreach (var edit in edits.Where(IsPossible))
         {
             Apply(edit);
@@ -79,8 +78,6 @@ internal sealed class Design
     }
 
     public Fault Fault { get; }
-
-    public bool HasContract { get; }
 
     public List<Edit> Edits { get; } = [];
 
@@ -94,7 +91,7 @@ internal sealed class Design
 
     /// <summary>Equal for two designs with the same source code.</summary>
     public string Source => field ??= $"{string.Join(' ', Fields.Values)} {Indexed?.Id} {IsUnique} {Fault} "
-        + $"{HasContract} {string.Join(' ', Upgrades.Select(static each => each.Edit))}";
+        + $"{string.Join(' ', Upgrades.Select(static each => each.Edit))}";
 
     public IEnumerable<Field> FieldsOf(Owner owner) => Fields.Values.Where(each => each.Owner == owner);
 
@@ -106,7 +103,7 @@ internal sealed class Design
         _ => [$"{Fields[2].Name}.{field.Name}", $"{Fields[3].Name}[].{field.Name}", $"{Fields[4].Name}[].{field.Name}"],
     };
 
-    public override string ToString() => HasContract ? $"[{string.Join(", ", Edits)}] {Fault}" : "no contract";
+    public override string ToString() => $"[{string.Join(", ", Edits)}] {Fault}";
 
     private bool IsPossible(Edit edit) => edit.Added is { } added
         ? !Edits.Exists(each => each.Id == added.Id) && FieldsOf(added.Owner).All(each => each.Name != added.Name)

@@ -16,7 +16,7 @@ internal sealed class History
     {
         _random = new(seed);
         _developer = new(_random);
-        _cluster = new(new(new([], hasContract: seed % 4 != 0)), _random, trace);
+        _cluster = new(new(new([])), _random, trace);
     }
 
     private static IEnumerable<int> Members => Enumerable.Range(0, JudgedCluster.Members);
@@ -24,10 +24,6 @@ internal sealed class History
     public void Play()
     {
         Work(_random.Next(12));
-        if (!_cluster.Versions[0].Design.HasContract)
-        {
-            Move();
-        }
         _released.Add(_cluster.Versions[0]);
         for (var count = 0; count < Deployments; count++)
         {
@@ -44,17 +40,6 @@ internal sealed class History
             design = _developer.Next(design);
             Deploy(new(_random.Next(4) == 0 ? _developer.Next(design) : design)); // Some versions are skipped.
         }
-    }
-
-    private void Move()
-    {
-        Application[] both = [_cluster.Versions[0], new(new([]))];
-        Assert.Empty(both[1].Shape.ConflictsWith(both[0].Shape));
-        for (var count = _random.Next(5); count > 0; count--)
-        {
-            Assert.True(Start(_random.Pick(Members), _random.Pick(both)));
-        }
-        Assert.All(Members, member => Assert.True(Start(member, both[1])));
     }
 
     private void RollBack()

@@ -10,11 +10,6 @@ public sealed class HistoryTests
     [Trait("Category", "Slow")]
     public void Further_histories_follow_the_page() => Play(first: 2, count: 10);
 
-    /// <summary>In this seed, a version without the contract keeps an answer with rows, but writes none.</summary>
-    [Fact]
-    [Trait("Category", "Slow")]
-    public void An_answer_from_the_move_to_the_contract_stays_readable() => Play(first: 148, count: 1);
-
     [Fact]
     [Trait("Category", "Long")]
     public void Many_histories_follow_the_page_and_meet_each_rule() => Assert.Empty(

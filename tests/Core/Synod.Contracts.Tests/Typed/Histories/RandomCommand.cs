@@ -26,7 +26,7 @@ internal sealed class RandomCommand(int seed, Application application, PageModel
     /// <summary>The rows of the model if the command succeeds.</summary>
     public ImmutableSortedDictionary<RowKey, Value> Result { get; private set; } = model.Rows;
 
-    public object? Run(TypedStateMachine machine, UnitOfWork work)
+    public object? Run(ContractState machine, UnitOfWork work)
     {
         _random = new(seed);
         _read.Clear();

@@ -11,10 +11,38 @@ internal sealed class Replica(int members)
 
     public Rows Rows => _state.Rows;
 
+    public ContractState State => _state;
+
+    /// <summary>Applies the transactions that 0.5.0 has logged for a state without the contract.</summary>
+    /// <param name="history">The first word of their line.</param>
+    /// <param name="members">The members of that history.</param>
+    public static Replica Recorded(string history, int members)
+    {
+        var replica = new Replica(members);
+        var words = Release.Read("format-8-inferred.txt").Select(static line => line.Split(' '))
+            .Single(line => line[0] == history);
+        foreach (var word in words[1..])
+        {
+            Assert.True(replica.TryCommit(Transaction.Read(Convert.FromBase64String(word))));
+        }
+        return replica;
+    }
+
+    /// <summary>Stops all members, and starts them with a version.</summary>
+    /// <returns>Why it is refused in the end, or null.</returns>
+    public string? RestartAll(ContractState version)
+    {
+        for (var member = 0; member < members; member++)
+        {
+            Start(member, version);
+        }
+        return Assert.Single(Enumerable.Range(0, members).Select(member => Start(member, version)).Distinct());
+    }
+
     public Registration RegistrationOf(int member) =>
         new(new(_names[member], _names, _names, static _ => false), long.MaxValue);
 
-    public (Transaction Transaction, Attempt Attempt) Prepare(TypedStateMachine version, IWork work)
+    public (Transaction Transaction, Attempt Attempt) Prepare(ContractState version, IWork work)
     {
         var builder = new TransactionBuilder(version, Rows, writer: 1, conflicts: 0);
         Assert.True(builder.TryAdd(work, out var attempt));
@@ -24,7 +52,7 @@ internal sealed class Replica(int members)
     public bool TryCommit(Transaction transaction) => TransactionOutcome.IsCommitted(
         ((IStateMachine)_state).Apply(Slot.Zero, transaction.ToBytes(), wantOutcome: true)!);
 
-    public Attempt Execute(TypedStateMachine version, IWork work)
+    public Attempt Execute(ContractState version, IWork work)
     {
         var (transaction, attempt) = Prepare(version, work);
         Assert.True(TryCommit(transaction));
@@ -33,7 +61,7 @@ internal sealed class Replica(int members)
 
     /// <summary>A pass of a member's upkeep.</summary>
     /// <returns>Why its version is refused, or null.</returns>
-    public string? Start(int member, TypedStateMachine version)
+    public string? Start(int member, ContractState version)
     {
         var registration = RegistrationOf(member);
         Finish(version, registration.Step);
@@ -45,9 +73,9 @@ internal sealed class Replica(int members)
     }
 
     /// <summary>A later part of that pass. Commands run before it too.</summary>
-    public void StoreConversions(TypedStateMachine version) => Finish(version, Upkeep.StoreConversions());
+    public void StoreConversions(ContractState version) => Finish(version, Upkeep.StoreConversions());
 
-    private void Finish(TypedStateMachine version, Upkeep.Step step)
+    private void Finish(ContractState version, Upkeep.Step step)
     {
         for (var round = 0; step.IsDue(version, Rows); round++)
         {

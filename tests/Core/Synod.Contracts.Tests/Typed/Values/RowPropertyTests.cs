@@ -59,9 +59,9 @@ public sealed class RowPropertyTests(ITestOutputHelper output)
         return hasOrder ? items : items.Order(StringComparer.Ordinal);
     }
 
-    private static TypedStateMachine? StateOf(Type row, Replica replica)
+    private static ContractState? StateOf(Type row, Replica replica)
     {
-        var state = (TypedStateMachine)Activator.CreateInstance(typeof(Box<>).MakeGenericType(row))!;
+        var state = (ContractState)Activator.CreateInstance(typeof(Box<>).MakeGenericType(row))!;
         return Record.Exception(() => state.Schema) is StateFormatException ? null : replica.Deploy(state, 0);
     }
 

@@ -3,10 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace Synod.Contracts.Typed;
 
-/// <summary>Turns the rows of a <see cref="ContractState"/> into values and back, for one command or read.</summary>
+/// <summary>Turns rows into values and back, for one command or read. Several threads can read with it.</summary>
 /// <param name="rows">The state at the beginning.</param>
 /// <param name="json">Has the types.</param>
-internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
+internal sealed class RowCodec(Rows rows, StateJson json)
 {
     /// <summary>A range reads many rows of one table. Any thread may replace it.</summary>
     private TableRules? _last;
@@ -22,9 +22,8 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
         return rules;
     }
 
-    public override ReadValue Read(RowKey key, Row row, RowFormat format) => new(ValueOf(key, row, format), []);
-
-    public override object? ValueOf(RowKey key, Row row, RowFormat format)
+    /// <exception cref="StateFormatException">The row cannot be read without loss.</exception>
+    public object? ValueOf(RowKey key, Row row, RowFormat format)
     {
         var stored = JsonOf(key, row, format);
         var value = json.Read(stored, format.Type, key);
@@ -44,7 +43,12 @@ internal sealed class ContractCodec(Rows rows, StateJson json) : RowCodec
     public byte[] JsonOf(RowKey key, Row row, RowFormat format)
     {
         var rules = RulesOf(format);
-        if (Known(key, row, format).Upgrades == format.Version && rules.IsComplete(row.Json))
+        if (row.Upgrades > format.Version)
+        {
+            throw new StateFormatException(
+                $"A newer version of the application has written {key}. {RowFormat.NoWayBack}");
+        }
+        if (row.Upgrades == format.Version && rules.IsComplete(row.Json))
         {
             return row.Json;
         }

@@ -3,16 +3,21 @@ using System.Text.Json.Nodes;
 namespace Synod.Contracts.Typed;
 
 /// <summary>
-/// Keeps the answers of a <see cref="ContractState"/>. A part whose type a table or <see cref="AnswerUpgrades"/>
-/// declares is written and read like a row of that.
+/// Writes and reads the answers of one type that are kept for request ids. A part whose type a table or
+/// <see cref="AnswerUpgrades"/> declares is written and read like a row of that.
 /// </summary>
-internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
+/// <remarks>The caller compares the names of the enums by a checksum, unless they are null.</remarks>
+internal sealed class KeptAnswers(UnitOfWork work, Type type)
 {
+    public const string Remedy =
+        " The command was carried out, by another version of the application. Declare UpgradeAnswers for the type.";
+
     private readonly StateJson _json = work.Json;
     private readonly PlainType _own = work.Json.PlainTypeOf(type);
-    private readonly ContractCodec _codec = new(work.Rows, work.Json);
+    private readonly RowCodec _codec = new(work.Rows, work.Json);
     private readonly AnswerFormats _formats = new(work.Schema, work.Json, type);
 
+    /// <summary>The answer as all members can read it. The note gets the versions of its formats.</summary>
     public (byte[] Json, List<StoredEnum>? Enums) Write(object? answer, AnswerNote note)
     {
         var what = $"The answer {type.Name}";
@@ -43,6 +48,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         return (written, isDowngraded && enums.UnguardedIn(own) is [] ? null : EnumsOf(written));
     }
 
+    /// <exception cref="StateFormatException">The type has changed, and has no upgrade.</exception>
     public (object? Answer, List<StoredEnum>? Enums) Read(byte[] stored, AnswerNote? note, string what)
     {
         // Without a note the format is unknown, and an upgrade could convert the answer a second time.
@@ -67,11 +73,11 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         if (note is null && EnumsOf(stored) is not [])
         {
             throw new StateFormatException(
-                $"The command was carried out, but Synod 0.2.0 has not kept the names of the enums in {what}.");
+                $"The command was carried out, but format 5 has not kept the names of the enums in {what}.");
         }
-        // The releases up to 0.4.0 have kept only one checksum of all names. It must then prove them.
+        // Formats 6 and 7 have only one checksum of all names. It must then prove them.
         var areNamesProven = note is null || new AnswerEnums(work, type, note).Check(upgraded, what);
-        return (_json.Read(bytes, type, what, IAnswers.Remedy), areNamesProven ? null : EnumsOf(stored));
+        return (_json.Read(bytes, type, what, Remedy), areNamesProven ? null : EnumsOf(stored));
     }
 
     /// <summary>It adds the formats whose upgrades and defaults it has applied to a list.</summary>
@@ -114,7 +120,7 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
     }
 
     /// <summary>
-    /// A version without the contract leaves no shape unless it writes a row. So a property that no catalog has comes
+    /// A version without the contract has left no shape unless it wrote a row. So a property that no catalog has comes
     /// from a version that none has seen, whenever that has run.
     /// </summary>
     private bool AreChecked(List<RowFormat> formats, AnswerNote note, string property) =>
@@ -128,12 +134,12 @@ internal sealed class ContractAnswers(UnitOfWork work, Type type) : IAnswers
         {
             throw new StateFormatException(
                 $"{type.Name} cannot be read from {what}: the two versions have different conversions for "
-                + $"{owner.Name}.{name}.{IAnswers.Remedy} Give it the conversions that the answer lacks.");
+                + $"{owner.Name}.{name}.{Remedy} Give it the conversions that the answer lacks.");
         }
     }
 
-    private List<StoredEnum> EnumsOf(byte[] json) => _json.Stored.EnumsOf(json, type, 0);
+    private List<StoredEnum> EnumsOf(byte[] json) => _json.Stored.EnumsOf(json, type);
 
     private StateFormatException Refusal(string what, string reason) =>
-        new($"{type.Name} cannot be read from {what}: {reason}.{IAnswers.Remedy}");
+        new($"{type.Name} cannot be read from {what}: {reason}.{Remedy}");
 }

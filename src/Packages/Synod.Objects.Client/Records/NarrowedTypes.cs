@@ -2,8 +2,9 @@ using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Synod.Contracts.Typed;
 
-namespace Synod.Contracts.Typed;
+namespace Synod.Objects.Client.Records;
 
 /// <summary>Finds stored values that their present type cannot hold, but System.Text.Json reads anyway.</summary>
 internal static class NarrowedTypes
@@ -18,10 +19,10 @@ internal static class NarrowedTypes
             case (JsonTypeInfoKind.None, JsonValue value):
                 CheckScalar(place, value);
                 break;
-            case (JsonTypeInfoKind.Enumerable, JsonArray items) when place.CanBeReadAlone:
+            case (JsonTypeInfoKind.Enumerable, JsonArray items):
                 CheckCount(place, items);
                 break;
-            case (JsonTypeInfoKind.Dictionary, JsonObject entries) when place.CanBeReadAlone:
+            case (JsonTypeInfoKind.Dictionary, JsonObject entries):
                 CheckKeys(place, entries);
                 break;
         }

@@ -1,9 +1,9 @@
-namespace Synod.Contracts.Typed;
+namespace Synod.Objects.Client.Records;
 
 /// <summary>
-/// A stored value is shadowed if its type now ignores it, or calculates another one. It can be an amount, or only
-/// yesterday's <c>IsOverdue</c>. A change writes it back into an equal object, or one that is updated under its key.
-/// Any other possible heir gets an <see cref="UncertainMark"/>. See docs/decisions/0115.
+/// A stored value is shadowed if its struct now calculates another one. It can be an amount, or only yesterday's
+/// <c>IsOverdue</c>. A change writes it back into an equal struct, or into one that is updated under its key.
+/// A change with any other possible heir is refused. See docs/decisions/0115.
 /// </summary>
 internal sealed class ShadowedValues
 {
@@ -13,48 +13,36 @@ internal sealed class ShadowedValues
     /// <summary>Its written values that have no origin so far.</summary>
     private readonly List<SkippedValue> _heirs;
 
-    private readonly Func<string, Exception> _refusal;
-
-    private ShadowedValues(List<SkippedValue> origins, List<SkippedValue> heirs, Func<string, Exception> refusal)
+    private ShadowedValues(List<SkippedValue> origins, List<SkippedValue> heirs)
     {
         _origins = origins;
         _heirs = heirs;
-        _refusal = refusal;
     }
 
-    /// <param name="stored">The values of the changed rows, as they were.</param>
-    /// <param name="written">Those of the new rows. They get the shadowed values.</param>
-    /// <param name="unchanged">Those of further rows, which a written object can be a copy of.</param>
-    /// <param name="refusal">Makes the exception for a reason.</param>
-    public static void Keep(
-        IEnumerable<SkippedValue> stored, IEnumerable<SkippedValue> written, IEnumerable<SkippedValue> unchanged,
-        Func<string, Exception> refusal)
+    /// <param name="stored">The values of the changed records, as they were.</param>
+    /// <param name="written">Those of the new records. They get the shadowed values.</param>
+    /// <exception cref="ObjectStoreException">The heir of a value is uncertain.</exception>
+    public static void Keep(IEnumerable<SkippedValue> stored, IEnumerable<SkippedValue> written)
     {
         var origins = stored.ToLookup(PropertyOf);
-        var others = unchanged.ToLookup(PropertyOf);
         foreach (var heirs in written.GroupBy(PropertyOf))
         {
-            var values = new ShadowedValues([.. origins[heirs.Key]], [.. heirs], refusal);
+            var values = new ShadowedValues([.. origins[heirs.Key]], [.. heirs]);
             values.PairUnchanged();
             values.PairUpdated();
             values.PairMoved();
-            values.SettleRest(origins[heirs.Key].Concat(others[heirs.Key]));
+            values.SettleRest(origins[heirs.Key]);
         }
 
         static (Type, string) PropertyOf(SkippedValue value) => (value.Property.DeclaringType, value.Property.Name);
     }
 
+    public static ObjectStoreException Refusal(string reason) =>
+        new($"{reason} Give the property a setter to keep its values, or [JsonIgnore] to remove them.");
+
     /// <summary>Whether an heir gets the same from each of them.</summary>
     private static bool Agree(IEnumerable<SkippedValue> origins) =>
         origins.DistinctBy(static each => (each.IsShadowed, each.IsShadowed ? each.Json : null)).Count() == 1;
-
-    private static void Pass(SkippedValue origin, SkippedValue heir)
-    {
-        if (heir.CanTake(origin))
-        {
-            heir.Keep(origin.Json);
-        }
-    }
 
     /// <summary>Equal items of a list are told apart only while all of them stay in their places.</summary>
     private void PairUnchanged()
@@ -107,42 +95,22 @@ internal sealed class ShadowedValues
         }
     }
 
-    /// <summary>If no shadowed value is left, each remaining object is new, or an equal copy.</summary>
+    /// <summary>If no shadowed value is left, each remaining struct is new, or an equal copy.</summary>
     private void SettleRest(IEnumerable<SkippedValue> originals)
     {
-        if (_origins.Exists(static each => each.IsShadowed))
-        {
-            Mark(_origins, _heirs);
-            return;
-        }
         var byContent = originals.ToLookup(static each => each.Owner.Content);
-        foreach (var copies in _heirs.GroupBy(static each => each.Owner.Content))
+        var hasShadowedRest = _origins.Exists(static each => each.IsShadowed);
+        foreach (var heir in _heirs)
         {
-            List<SkippedValue> sources = [.. byContent[copies.Key]];
-            if (Agree(sources))
+            var sources = byContent[heir.Owner.Content];
+            if (hasShadowedRest || (sources.Any() && !Agree(sources)))
             {
-                copies.ToList().ForEach(copy => Pass(sources[0], copy));
+                throw Refusal($"{heir} has a stored value that differs from its result, and it is uncertain which of "
+                    + "the changed structs owns that value.");
             }
-            else if (sources.Count > 0)
+            if (sources.FirstOrDefault() is { } source)
             {
-                Mark(sources, [.. copies]);
-            }
-        }
-    }
-
-    /// <summary>The marks have the values in their order, and the last mark has all that remain.</summary>
-    private void Mark(List<SkippedValue> origins, List<SkippedValue> heirs)
-    {
-        foreach (var (index, heir) in heirs.Index())
-        {
-            if (!heir.HasSetter)
-            {
-                heir.Keep(UncertainMark.Of(origins.Skip(index).Take(index == heirs.Count - 1 ? origins.Count : 1)));
-            }
-            else if (origins.Exists(origin => heir.CanTake(origin) && !origin.Varies))
-            {
-                // A setter could not read a mark.
-                throw _refusal($"It is not certain which stored value belongs to {heir}, whose setter discards it.");
+                heir.Inherit(source);
             }
         }
     }
@@ -150,7 +118,7 @@ internal sealed class ShadowedValues
     private void Pair(IEnumerable<(SkippedValue Origin, SkippedValue Heir)> found)
     {
         var pairs = found.ToList();
-        pairs.ForEach(static pair => Pass(pair.Origin, pair.Heir));
+        pairs.ForEach(static pair => pair.Heir.Inherit(pair.Origin));
         _origins.RemoveAll(pairs.ToLookup(static pair => pair.Origin).Contains);
         _heirs.RemoveAll(pairs.ToLookup(static pair => pair.Heir).Contains);
     }
