@@ -86,7 +86,7 @@
   - href: reference/lock-keys-and-lease-times.md
   - href: reference/discovery-in-detail.md
   - href: reference/typed-state-in-detail.md
-  - href: reference/states-without-the-contract.md
+  - href: reference/move-to-the-contract.md
   - href: reference/files-and-edits-of-rows.md
   - href: reference/a-state-machine-with-its-own-bytes.md
   - href: reference/the-codec-of-the-paxos-library.md
@@ -166,7 +166,7 @@
     - href: decisions/0113-grains-and-reminders-repeat-only-conditional-writes.md
     - href: decisions/0118-a-schedule-is-one-record-under-a-lock.md
     - href: decisions/0114-the-template-starts-its-cluster-with-a-csharp-program.md
-    - href: decisions/0115-an-uncertain-value-is-marked-and-only-its-reader-fails.md
+    - href: decisions/0115-a-value-without-a-certain-owner-is-refused.md
     - href: decisions/0116-a-member-counts-only-with-a-proof.md
     - href: decisions/0119-a-guard-process-ends-the-command-of-a-lock.md
     - href: decisions/0117-an-application-updates-a-register-by-compare-and-set.md
