@@ -182,7 +182,8 @@ public sealed class ServeOptionsTests
 
     [Theory]
     [InlineData("""{"nme": "x"}""", "x.json: nme is not a setting (line 1); did you mean name?")]
-    [InlineData("""{"name": {}}""", "x.json: name must be a text, a number or a list of texts (line 1)")]
+    [InlineData("""{"name": ""}""", "x.json: name (line 1): the name is empty")]
+    [InlineData("""{"name": null}""", "x.json: name must be a text, a number or a list of texts (line 1)")]
     [InlineData("[]", "--config-file: x.json has no settings: write name: n1")]
     [InlineData("{\n// The name\n\"name\": \"n1\"}",
         "--config-file: x.json is neither JSON nor YAML (line 2): begin a comment with #")]

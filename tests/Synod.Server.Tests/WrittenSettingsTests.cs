@@ -84,7 +84,7 @@ public sealed class WrittenSettingsTests
     [InlineData("""{"name":"n1","data-dir":"\/d\u00e4\ud83d\ude00","election-timeout":2000}""")]
     [InlineData(
         "{\r\n\t\"name\" : \"n1\",\r\n\t\"data-dir\": \"/dä😀\",\r\n\t\"election-timeout\":\t2000,\r\n}\r\n")]
-    [InlineData("{data-dir: /dä😀, name: n1, election-timeout: 2000, cors: null}")]
+    [InlineData("{data-dir: /dä😀, name: n1, election-timeout: 2000}")]
     public void A_JSON_object_is_read_in_each_layout(string file)
     {
         var node = Good(file).Node;

@@ -70,7 +70,8 @@ internal static class SettingsFile
         {
             CheckBraces(mapping, text);
         }
-        return [.. SettingsIn(root, "")];
+        // etcd's example file has many settings without a value. In a JSON object, they are mistakes.
+        return [.. SettingsIn(root, "", skipsEmpty: root.Style != MappingStyle.Flow)];
     }
 
     /// <summary>Between braces the parser needs no colon. It would read <c>{"a" = 1}</c> as the text "= 1".</summary>
@@ -121,7 +122,7 @@ internal static class SettingsFile
         : null;
 
     private static IEnumerable<FileSetting> SettingsIn(
-        YamlMappingNode mapping, string prefix, bool isSection = false)
+        YamlMappingNode mapping, string prefix, bool skipsEmpty, bool isSection = false)
     {
         foreach (var (key, value) in mapping.Children)
         {
@@ -129,26 +130,24 @@ internal static class SettingsFile
             name = s_renamed.GetValueOrDefault(name, name);
             if (!isSection && value is YamlMappingNode section && s_sections.TryGetValue(name, out var inner))
             {
-                foreach (var setting in SettingsIn(section, inner, isSection: true))
+                foreach (var setting in SettingsIn(section, inner, skipsEmpty, isSection: true))
                 {
                     yield return setting;
                 }
             }
-            else if (!IsEmpty(value))
+            else if (!skipsEmpty || !(IsNull(value) || value is YamlScalarNode { Value: "" }))
             {
-                // Settings without a value are ignored; etcd's example file has many.
                 yield return new FileSetting(name, TextOf(value), key.Start.Line);
             }
         }
     }
 
-    private static bool IsEmpty(YamlNode value) =>
-        value is YamlScalarNode { Value: null or "" }
-            or YamlScalarNode { Value: "~" or "null", Style: ScalarStyle.Plain };
+    private static bool IsNull(YamlNode value) =>
+        value is YamlScalarNode { Value: null or "" or "~" or "null", Style: ScalarStyle.Plain };
 
     private static string? TextOf(YamlNode value) => value switch
     {
-        YamlScalarNode scalar => scalar.Value,
+        YamlScalarNode scalar when !IsNull(scalar) => scalar.Value,
         YamlSequenceNode list when list.All(item => item is YamlScalarNode) =>
             string.Join(',', list.Select(item => ((YamlScalarNode)item).Value)),
         _ => null,
