@@ -86,9 +86,6 @@ internal sealed class WorkBudget(long granted = WorkBudget.StepsMax)
         }
     }
 
-    /// <summary>Takes back steps whose work is discarded, and done again.</summary>
-    public void Refund(long steps) => Left += steps;
-
     /// <summary>Ends a share at once if it lacks so many steps, because its work until then would be lost.</summary>
     public void Expect(long steps) => Spend(_isShare && steps > Left ? Left + 1 : 0);
 

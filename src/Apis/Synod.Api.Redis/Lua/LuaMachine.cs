@@ -213,7 +213,7 @@ internal static class LuaMachine
         }
         // Lua 5.1 begins one step early, which can round the first value.
         var (first, step) = (lua[slot], lua[slot + 2]);
-        lua[slot] = !lua.HasIntegers ? first.Number - step.Number + step.Number : step.IsInteger ? first : first.Number;
+        lua[slot] = first.Number - step.Number + step.Number;
     }
 
     /// <summary>Pushes the counter and advances it. Returns whether the loop continues.</summary>
@@ -221,14 +221,7 @@ internal static class LuaMachine
     {
         var (counter, limit, step) = (lua[slot], lua[slot + 1], lua[slot + 2]);
         lua.Push(counter);
-        if (!lua.HasIntegers)
-        {
-            lua[slot] = counter.Number + step.Number;
-            return step.Number > 0 ? counter.Number <= limit.Number : counter.Number >= limit.Number;
-        }
-        // An integer must not wrap. NaN takes its place, which ends the loop.
-        var next = LuaOperators.Apply(lua, Op.Add, counter, step);
-        lua[slot] = next.IsInteger && (next.Integer < counter.Integer) != (step.Integer < 0) ? double.NaN : next;
-        return LuaOperators.Apply(lua, step.Number > 0 ? Op.LessOrEqual : Op.GreaterOrEqual, counter, limit).IsTrue;
+        lua[slot] = counter.Number + step.Number;
+        return step.Number > 0 ? counter.Number <= limit.Number : counter.Number >= limit.Number;
     }
 }

@@ -10,7 +10,6 @@ namespace Synod.Api.Redis.Lua;
 /// </summary>
 internal sealed class LuaMemory(LuaState lua, long argumentBytes)
 {
-    /// <summary>Twice the limit of the releases, because a field of a table is twice as large as theirs.</summary>
     public const int BytesMax = 32 * 1024 * 1024;
     public const int StringBytes = 24;
     public const int ClosureBytes = 48;

@@ -24,17 +24,13 @@ internal static class LuaNumbers
             return value.IsNumber ? value : default(LuaValue?);
         }
         lua.Work.Spend(ConversionSteps + (3L * text.Length));
-        return Parse(text.AsSpan().Trim(Spaces), lua.HasIntegers);
+        return Parse(text.AsSpan().Trim(Spaces));
     }
 
     /// <summary>Converts as C does on x86, where a number outside the range becomes the lowest integer.</summary>
     public static long Truncate(in LuaValue number) =>
         number.IsInteger
             ? number.Integer : Math.Abs(number.Number) < -(double)long.MinValue ? (long)number.Number : long.MinValue;
-
-    /// <summary>A script for Lua 5.4 gets a whole result of a library as an integer.</summary>
-    public static LuaValue Narrow(LuaState lua, LuaValue number) =>
-        lua.HasIntegers && number.TryGetWhole(out var whole) ? whole : number;
 
     /// <summary>C's <c>fmod</c>, whose time grows with the quotient's exponent.</summary>
     public static double Remainder(LuaState lua, double x, double y)
@@ -46,7 +42,7 @@ internal static class LuaNumbers
     /// <summary>
     /// Reads a whole text as a number. A whole number keeps all its digits until arithmetic rounds it.
     /// </summary>
-    public static LuaValue? Parse(ReadOnlySpan<char> text, bool hasIntegers)
+    public static LuaValue? Parse(ReadOnlySpan<char> text)
     {
         if (ReadPrefix(text, out var number) != text.Length || text.IsEmpty)
         {
@@ -55,12 +51,12 @@ internal static class LuaNumbers
         var (sign, digits) = (text[0] == '-' ? -1 : 1, text[0] is '-' or '+' ? 1 : 0);
         if (text[digits..] is ['0', 'x' or 'X', .. var hex]
             && long.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var bits)
-            && (bits > 0 || hasIntegers))
+            && bits > 0)
         {
             return unchecked(sign * bits);
         }
         return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer)
-            && (integer != 0 || sign > 0 || hasIntegers) ? (LuaValue)integer : number;
+            && (integer != 0 || sign > 0) ? (LuaValue)integer : number;
     }
 
     /// <summary>Reads the start of a text as <c>strtod</c> does. Returns the length of the number, or 0.</summary>
@@ -115,19 +111,14 @@ internal static class LuaNumbers
     /// <summary>
     /// Shows a number with 14 digits. An exact whole number keeps all, because scripts build unique names of them.
     /// </summary>
-    /// <param name="lua">The script.</param>
-    /// <param name="number">The number.</param>
-    /// <param name="showsKind">Whether a whole double ends with <c>.0</c>, as in Lua 5.4.</param>
-    public static string TextOf(LuaState lua, in LuaValue number, bool showsKind = false)
+    public static string TextOf(LuaState lua, in LuaValue number)
     {
         lua.Work.Spend(ConversionSteps / 2);
-        if (number.TryGetWhole(out var whole)
-            && (number.IsInteger || (!showsKind && whole is > -ExactMax and < ExactMax)))
+        if (number.TryGetWhole(out var whole) && (number.IsInteger || whole is > -ExactMax and < ExactMax))
         {
             return whole.ToString(CultureInfo.InvariantCulture);
         }
-        var text = Format(lua, number.Number, 'g', 14);
-        return showsKind && !text.AsSpan().TrimStart('-').ContainsAnyExceptInRange('0', '9') ? text + ".0" : text;
+        return Format(lua, number.Number, 'g', 14);
     }
 
     /// <summary>

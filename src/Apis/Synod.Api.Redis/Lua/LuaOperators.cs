@@ -20,7 +20,7 @@ internal static class LuaOperators
         {
             null => $"attempt to {action} a {value.TypeName} value",
 
-            // Redis refuses to read an unknown global. Scripts for the releases may read it, so only its use fails.
+            // Redis refuses to read an unknown global. Here it is nil, so only its use fails.
             var name when value.IsNil && lua.Missing is null && name.Split(' ', 2) is ["global", var quoted] =>
                 $"Script attempted to access nonexistent global variable {quoted}",
             var name => $"attempt to {action} {name} (a {value.TypeName} value)",
@@ -72,9 +72,7 @@ internal static class LuaOperators
         Op.Not => !operand.IsTrue,
         Op.Length => operand.Length
             ?? operand.Table?.Length(lua) ?? throw TypeError(lua, "get length of", operand, 0),
-        Op.BitNot => Apply(lua, Op.BitXor, operand, -1),
-        _ when LuaNumbers.Of(lua, operand) is { } number =>
-            number.IsInteger && lua.HasIntegers ? (LuaValue)unchecked(-number.Integer) : -number.Number,
+        _ when LuaNumbers.Of(lua, operand) is { } number => -number.Number,
         _ => CallArithmetic(lua, "__unm", operand, operand),
     };
 
@@ -84,17 +82,12 @@ internal static class LuaOperators
         {
             return ApplyToOthers(lua, op, left, right);
         }
-        if (op >= Op.BitAnd || (left.IsInteger && right.IsInteger && (lua.HasIntegers || op is >= Op.Equal)
-            && op is not (Op.Divide or Op.Power)))
+        if (op >= Op.Equal && left.IsInteger && right.IsInteger)
         {
-            return ApplyToIntegers(lua, op, WholeOf(lua, left), WholeOf(lua, right));
+            // Two fencing tokens above 2^53 can have the same double.
+            return Holds(op, left.Integer.CompareTo(right.Integer));
         }
         var (x, y) = (left.Number, right.Number);
-        if (lua.HasIntegers && op >= Op.Equal && left.IsInteger != right.IsInteger && x == y)
-        {
-            // Lua 5.4 compares an integer with a double exactly, although their doubles are the same.
-            return Holds(op, Int128.Sign(left.IsInteger ? left.Integer - (Int128)y : (Int128)x - right.Integer));
-        }
         return op switch
         {
             Op.Add => x + y,
@@ -160,39 +153,13 @@ internal static class LuaOperators
     }
 
     private static LuaValue TextAt(LuaState lua, int slot) =>
-        lua[slot].IsNumber ? LuaNumbers.TextOf(lua, lua[slot], showsKind: lua.HasIntegers) : lua[slot];
-
-    private static long WholeOf(LuaState lua, in LuaValue number) =>
-        number.TryGetWhole(out var whole) ? whole : throw lua.Error("number has no integer representation");
+        lua[slot].IsNumber ? LuaNumbers.TextOf(lua, lua[slot]) : lua[slot];
 
     private static double ApplySlow(LuaState lua, Op op, double x, double y)
     {
         lua.Work.Spend(SlowSteps);
-        if (op == Op.Modulo && lua.HasIntegers)
-        {
-            var rest = LuaNumbers.Remainder(lua, x, y);
-            return rest != 0 && (rest < 0) != (y < 0) ? rest + y : rest;
-        }
-        return op == Op.Power ? Math.Pow(x, y) : op == Op.Modulo ? x - (Math.Floor(x / y) * y) : Math.Floor(x / y);
+        return op == Op.Power ? Math.Pow(x, y) : x - (Math.Floor(x / y) * y);
     }
-
-    private static LuaValue ApplyToIntegers(LuaState lua, Op op, long x, long y) => unchecked(op switch
-    {
-        Op.Add => x + y,
-        Op.Subtract => x - y,
-        Op.Multiply => x * y,
-        Op.Modulo or Op.FloorDivide when y == 0 =>
-            throw lua.Error($"attempt to perform 'n{(op == Op.Modulo ? "%%" : "//")}0'"),
-        Op.Modulo => y == -1 ? 0 : (x % y) + (x % y != 0 && (x ^ y) < 0 ? y : 0),
-        Op.FloorDivide => y == -1 ? -x : (x / y) - (x % y != 0 && (x ^ y) < 0 ? 1 : 0),
-        Op.BitAnd => x & y,
-        Op.BitOr => x | y,
-        Op.BitXor => x ^ y,
-        Op.ShiftLeft or Op.ShiftRight =>
-            y is >= 64 or <= -64
-                ? 0 : (y < 0) == (op == Op.ShiftRight) ? x << (int)Math.Abs(y) : x >>> (int)Math.Abs(y),
-        _ => Holds(op, x.CompareTo(y)),
-    });
 
     private static LuaValue Holds(Op op, int order) => op switch
     {
@@ -206,7 +173,7 @@ internal static class LuaOperators
 
     private static LuaValue ApplyToOthers(LuaState lua, Op op, LuaValue left, LuaValue right)
     {
-        if (op is < Op.Equal or >= Op.BitAnd)
+        if (op < Op.Equal)
         {
             return (LuaNumbers.Of(lua, left), LuaNumbers.Of(lua, right)) is ({ } x, { } y) ? Apply(lua, op, x, y)
                 : CallArithmetic(lua, op switch
@@ -216,8 +183,7 @@ internal static class LuaOperators
                     Op.Multiply => "__mul",
                     Op.Divide => "__div",
                     Op.Modulo => "__mod",
-                    Op.Power => "__pow",
-                    _ => "",
+                    _ => "__pow",
                 }, left, right);
         }
         if (left.Length is { } length && right.Length is { } otherLength)
@@ -252,7 +218,7 @@ internal static class LuaOperators
         MetamethodOf(lua, left, name) is { IsNil: false } handler ? handler : MetamethodOf(lua, right, name);
 
     private static LuaValue CallArithmetic(LuaState lua, string name, in LuaValue left, in LuaValue right) =>
-        name != "" && HandlerOf(lua, name, left, right) is { IsNil: false } handler ? lua.Call(handler, left, right)
+        HandlerOf(lua, name, left, right) is { IsNil: false } handler ? lua.Call(handler, left, right)
         : LuaNumbers.Of(lua, left) is null ? throw TypeError(lua, "perform arithmetic on", left, 0)
         : throw TypeError(lua, "perform arithmetic on", right, 1);
 }

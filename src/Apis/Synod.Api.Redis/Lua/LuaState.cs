@@ -51,9 +51,6 @@ internal sealed class LuaState
 
     public LuaTable StringMetatable { get; init; } = null!;
 
-    /// <summary>Whether the script was written for Lua 5.4. Otherwise all arithmetic uses doubles.</summary>
-    public bool HasIntegers { get; init; }
-
     /// <summary>The state of the libraries for this run.</summary>
     public object Host { get; init; } = null!;
 

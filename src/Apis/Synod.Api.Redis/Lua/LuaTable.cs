@@ -93,7 +93,7 @@ internal sealed class LuaTable
             {
                 Grow(lua, key);
             }
-            Add(key.TryGetWhole(out var whole) && lua.HasIntegers ? whole : key, value, lua.Memory.HashOf(key));
+            Add(key, value, lua.Memory.HashOf(key));
         }
     }
 

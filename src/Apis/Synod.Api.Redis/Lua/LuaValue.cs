@@ -19,8 +19,8 @@ internal enum LuaKind
 }
 
 /// <summary>
-/// A value of Lua. Each character of a string is one byte. A number is a double or an integer; only a script for
-/// Lua 5.4 computes with integers, see <see cref="LuaState.HasIntegers"/>.
+/// A value of Lua. Each character of a string is one byte. A number is a double or an integer. All arithmetic
+/// uses doubles. An integer only keeps the digits of a whole number above 2^53, such as a fencing token.
 /// </summary>
 internal readonly struct LuaValue
 {

@@ -14,7 +14,7 @@ internal readonly ref struct Arguments(ReadOnlySpan<byte> bytes)
     /// <summary>The version of the protocol for the answer.</summary>
     public int Protocol => _bytes[0] & 0xF;
 
-    /// <summary>The budget of work for this change is halved so many times. The releases know only 0.</summary>
+    /// <summary>The budget of work for this change is halved so many times.</summary>
     public int Halvings => _bytes[0] >> 4;
 
     /// <summary>When the command arrived, in Unix milliseconds.</summary>

@@ -8,7 +8,7 @@ namespace Synod.Api.Redis.Scripts;
 
 /// <summary>A script that is ready to run. All threads share the recent ones.</summary>
 /// <param name="Source">Its text.</param>
-/// <param name="Chunk">Its code for a run with the functions of Lua 5.4.</param>
+/// <param name="Chunk">Its code.</param>
 /// <param name="Hash">Its name for EVALSHA.</param>
 /// <param name="IsReadOnly">Whether its first line has the flag <c>no-writes</c>.</param>
 internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, bool IsReadOnly)
@@ -19,9 +19,6 @@ internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, b
 
     private static readonly ConcurrentDictionary<byte[], CompiledScript> Kept = new(BytesComparer.Instance);
     private static long s_keptBytes;
-
-    /// <summary>Its code for a run as in Redis; null if Redis cannot compile it. Usually both are the same.</summary>
-    public Chunk? ChunkOfRedis { get; private init; }
 
     /// <summary>Returns the script, or null and the error.</summary>
     /// <param name="source">The text.</param>
@@ -44,21 +41,15 @@ internal sealed record CompiledScript(byte[] Source, Chunk Chunk, string Hash, b
         }
         try
         {
-            var chunk = Chunk.Compile(text[end..], "user_script", hasIntegers: null);
-            var isReadOnly = flags.Contains("no-writes");
-            script = new(source.ToArray(), chunk, ScriptCommands.HashOf(source), isReadOnly)
-            {
-                ChunkOfRedis = chunk.HasLua54Symbols ? null
-                    : chunk.HasIntegers ? Chunk.Compile(text[end..], "user_script", hasIntegers: false)
-                    : chunk,
-            };
+            var chunk = Chunk.Compile(text[end..], "user_script");
+            script = new(source.ToArray(), chunk, ScriptCommands.HashOf(source), flags.Contains("no-writes"));
         }
         catch (LuaException wrong)
         {
             error = "ERR Error compiling script (new function): " + wrong.Message;
             return null;
         }
-        var bytes = EntryBytes + source.Length + ((script.Chunk.HasIntegers ? 2 : 1) * script.Chunk.Bytes);
+        var bytes = EntryBytes + source.Length + script.Chunk.Bytes;
         if (bytes < KeptBytesMax)
         {
             if (Interlocked.Add(ref s_keptBytes, bytes) > KeptBytesMax)

@@ -39,27 +39,13 @@ internal static class ScriptChange
             edits.Add(register.Of(arguments[index]));
         }
         var before = edits.ConvertAll(static edit => edit.Copy());
-        // A script that Redis can run gets Redis's result. Only a run tells that, because a script can
-        // test for functions.
-        var spentBefore = register.Work.Spent;
-        var end = script.ChunkOfRedis is null ? ScriptEnd.NeedsLua54 : Run(arguments, hasLua54: false);
-        if (end == ScriptEnd.NeedsLua54)
+        if (new ScriptRun(register, arguments, script).TryRun(arguments, reply))
         {
-            // Only the longer run counts. So each has the whole budget, and the real work is at most twice that.
-            var spentAfterFirst = register.Work.Spent;
-            register.Work.Refund(spentAfterFirst - spentBefore);
-            Run(arguments, hasLua54: true);
-            register.Work.Spend(Math.Max(0, spentAfterFirst - register.Work.Spent));
+            return;
         }
-
-        ScriptEnd Run(Arguments change, bool hasLua54)
+        for (var i = 0; i < edits.Count; i++)
         {
-            var result = new ScriptRun(register, change, script).Run(change, hasLua54, reply);
-            for (var i = 0; result != ScriptEnd.Done && i < edits.Count; i++)
-            {
-                edits[i].Restore(before[i]);
-            }
-            return result;
+            edits[i].Restore(before[i]);
         }
     }
 

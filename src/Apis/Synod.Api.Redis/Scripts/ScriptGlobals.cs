@@ -13,22 +13,18 @@ internal sealed class ScriptGlobals
 {
     private const string WrongArguments = "ERR wrong number or type of arguments";
 
-    /// <summary>The members of the libraries that belong to the integers of Lua 5.4.</summary>
-    private static readonly string[] OfLua54Math = ["tointeger", "type", "ult", "maxinteger", "mininteger"];
-    private static readonly string[] OfLua54Strings = ["pack", "unpack", "packsize"];
-
-    private ScriptGlobals(bool hasLua54)
+    private ScriptGlobals()
     {
         var lua = new LuaState(new WorkBudget());
         var version = Version.Parse(ServerInfo.RedisVersion);
-        var strings = Library(StringLibrary.All, "string.dump", hidden: hasLua54 ? null : OfLua54Strings);
+        var strings = Library(StringLibrary.All, "string.dump");
         StringMetatable = Library([("__index", strings)]);
         Globals = Library(
         [
             .. BaseLibrary.All,
             ("string", strings),
             ("table", Library(TableLibrary.All)),
-            ("math", Library(MathLibrary.All, hidden: hasLua54 ? null : OfLua54Math)),
+            ("math", Library(MathLibrary.All)),
             ("bit", Library(MathLibrary.Bit)),
             ("struct", Library(BinaryFormat.Struct)),
             ("cjson", Library(JsonEncoder.All, "cjson.new")),
@@ -46,30 +42,27 @@ internal sealed class ScriptGlobals
         Globals.Set(lua, "_G", Globals);
         (Globals.Metatable, Globals.IsReadOnly) = (Library(BaseLibrary.Functions(("__index", FindGlobal))), true);
 
-        LuaTable Library((string Name, LuaValue Value)[] members, string? missing = null, string[]? hidden = null)
+        LuaTable Library((string Name, LuaValue Value)[] members, string? missing = null)
         {
             var table = new LuaTable(lua, fields: members.Length);
-            foreach (var (name, value) in members.Where(member => hidden?.Contains(member.Name) != true))
+            foreach (var (name, value) in members)
             {
                 table.Set(lua, name, value);
             }
-            table.Metatable = missing is null && hidden is null
-                ? null : Library(BaseLibrary.Functions(("__index", call => NoteAbsent(call, missing, hidden))));
+            table.Metatable = missing is null
+                ? null : Library(BaseLibrary.Functions(("__index", call => Note(call, missing))));
             table.IsReadOnly = true;
             return table;
         }
     }
 
-    /// <summary>Without the functions of Lua 5.4 for integers, so a script that tests for them finds none.</summary>
-    public static ScriptGlobals OfRedis { get; } = new(hasLua54: false);
-
-    public static ScriptGlobals WithLua54 => field ??= new(hasLua54: true);
+    public static ScriptGlobals Shared { get; } = new();
 
     public LuaTable Globals { get; }
 
     public LuaTable StringMetatable { get; }
 
-    /// <summary>Redis refuses to replace these two, but scripts for the releases may do that.</summary>
+    /// <summary>Unlike in Redis, a script may replace these two.</summary>
     public static string[] OfEachRun { get; } = ["KEYS", "ARGV"];
 
     private static (string, LuaValue)[] Functions => BaseLibrary.Functions(
@@ -89,12 +82,6 @@ internal sealed class ScriptGlobals
         ("debug", static _ => 0),
         ("breakpoint", static call => call.Return(false)),
         ("replicate_commands", static call => call.Return(true)));
-
-    private static int NoteAbsent(LuaCall call, string? missing, string[]? hidden)
-    {
-        ScriptRun.Of(call.Lua).HasAskedForLua54 |= hidden?.Contains(call[2].String) == true;
-        return missing is null ? 0 : Note(call, missing);
-    }
 
     /// <summary>Records that a script has looked up a function that Redis has, but Synod lacks.</summary>
     private static int Note(LuaCall call, string missing)

@@ -10,18 +10,6 @@ using Synod.Contracts;
 
 namespace Synod.Api.Redis.Scripts;
 
-/// <summary>How a run has ended. Only a script that is done keeps its changes.</summary>
-internal enum ScriptEnd
-{
-    Done,
-
-    /// <summary>The answer is an error.</summary>
-    Failed,
-
-    /// <summary>The script fails in Redis, because a function is missing there. It has no answer yet.</summary>
-    NeedsLua54,
-}
-
 /// <summary>
 /// One run of a script, and the commands that it calls. A script cannot reach files, clocks or other scripts, so its
 /// result depends only on its registers and its change.
@@ -60,15 +48,12 @@ internal sealed class ScriptRun : LibraryState
 
     public static new ScriptRun Of(LuaState lua) => (ScriptRun)lua.Host;
 
-    /// <summary>Whether the script has found a function of Lua 5.4 missing, as it is in Redis.</summary>
-    public bool HasAskedForLua54 { get; set; }
-
-    /// <summary>Runs the script and writes its answer, unless it must run again with Lua 5.4.</summary>
+    /// <summary>Runs the script and writes its answer.</summary>
+    /// <returns>False if it has failed. The caller then discards its changes.</returns>
     /// <exception cref="LimitException">Synod has refused a part of the script.</exception>
-    public ScriptEnd Run(Arguments change, bool hasLua54, ReplyWriter reply)
+    public bool TryRun(Arguments change, ReplyWriter reply)
     {
-        var globals = hasLua54 ? ScriptGlobals.WithLua54 : ScriptGlobals.OfRedis;
-        var chunk = hasLua54 ? _script.Chunk : _script.ChunkOfRedis!;
+        var globals = ScriptGlobals.Shared;
         var end = change.Count - 1; // The permissions are the last argument.
         var (start, length) = change.PlaceOf(end - 1);
         var argumentBytes = start + length + (ArgumentBytes * (long)end);
@@ -77,7 +62,6 @@ internal sealed class ScriptRun : LibraryState
             Globals = globals.Globals,
             OwnGlobals = ScriptGlobals.OfEachRun,
             StringMetatable = globals.StringMetatable,
-            HasIntegers = chunk.HasIntegers,
             Host = this,
         };
         if (_permissions.StepsMax > WorkBudget.StepsMax)
@@ -92,18 +76,14 @@ internal sealed class ScriptRun : LibraryState
         }
         PushList(lua, change, ScriptChange.FirstKey, keys.Length);
         PushList(lua, change, ScriptChange.FirstKey + keys.Length, end - ScriptChange.FirstKey - keys.Length);
-        lua.Push(new LuaClosure(chunk.Main, []));
+        lua.Push(new LuaClosure(_script.Chunk.Main, []));
         if (Call(lua) is not { } error)
         {
             ScriptAnswer.Write(lua, lua.Pop(), hasBooleans: Protocol == 3, reply);
-            return ScriptEnd.Done;
-        }
-        if (HasAskedForLua54)
-        {
-            return ScriptEnd.NeedsLua54;
+            return true;
         }
         ScriptAnswer.WriteFailure(lua, error, _script.Hash, reply);
-        return ScriptEnd.Failed;
+        return false;
     }
 
     /// <summary>

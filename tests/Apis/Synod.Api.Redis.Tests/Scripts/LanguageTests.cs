@@ -166,25 +166,12 @@ public sealed class LanguageTests(RedisUnderTest synod, RealRedis redis)
             return r
             """));
 
-    /// <summary>These are the answers of the releases. Redis cannot run the scripts.</summary>
+    /// <summary>The manual lists these additions. Redis has other results, or cannot run the scripts.</summary>
     [Theory]
-    [InlineData("-7 // 2, -7 % 3, 7 % -3.0, 7.5 // 2, 1 << 63, -1 >> 63, ~5 & 6 | 1",
-        "-4 2 -2 3 -9223372036854775808 1 3")]
-    [InlineData("math.maxinteger + 1 == math.mininteger, math.floor(2.5) .. '', 2 ^ 2 .. ''", "true 2 4.0")]
-    [InlineData("string.unpack('>s2i3z', string.pack('>s2i3z', 'ab', -2, 'c'))", "ab -2 c 10")]
-    [InlineData("1 // 1, unknown, (('abc'):gsub('%w*', '-')), '10' + 1 .. ''", "1 nil - 11")]
     [InlineData(@"'\x41\u{e4}\z  b' == 'A\195\164b', table.pack(1, nil).n, math.log(8, 2)", "true 2 3")]
-    [InlineData("(function() local n <const> = 0 for i = 1, 3 do goto next local a ::next:: end return n end)()", "0")]
-    [InlineData("(function() local n = 0 ::again:: n = n + 1 if n < 3 then goto again end return n end)()", "3")]
-    [InlineData("5, table.pack((function() goto done local a, b ::done:: end)()).n, 6", "5 0 6")]
-    [InlineData("(function() local x, f = 5, function() goto done local a ::done:: end f() return x end)()", "5")]
-    [InlineData("(function() for i = 1, 2 do goto a local x ::a:: ; ; ::b:: end return 1 end)()", "1")]
-    [InlineData("(function() local n for i = math.maxinteger - 1, math.huge do n = i % 10 end return n end)()", "7")]
-    [InlineData("(function() local n for i = 1 << 63 | 1, 1 << 63, -1 do n = i % 10 end return n end)()", "2")]
-    [InlineData("(function() for i = 0.1, 1 // 1 do return i == 0.1 end end)()", "true")]
-    [InlineData("math.maxinteger < 2 ^ 63, 2 ^ 53 == (1 << 53) + 1, 1 == 1.0, 1.0 <= 1", "true false true true")]
+    [InlineData("unknown, (function() local n <const> = 5 return n end)()", "nil 5")]
     [InlineData("redis.call('incrby', KEYS[1], '9007199254740993'), redis.call('del', KEYS[1])", "9007199254740993 1")]
-    public void Scripts_for_Lua_5_4_keep_their_results(string expressions, string texts)
+    public void A_script_can_use_the_additions_of_Synod(string expressions, string texts)
     {
         using var client = new RespClient(synod.Port);
         var script = $"local t = table.pack({expressions}) for i = 1, t.n do t[i] = tostring(t[i]) end "

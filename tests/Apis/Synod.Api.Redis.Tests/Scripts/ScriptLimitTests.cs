@@ -44,7 +44,7 @@ public sealed class ScriptLimitTests
     [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = s .. a end")]
     [InlineData("local s, a = ('x'):rep(1e6), ('a'):rep(1e4) while true do s = a .. s end")]
     [InlineData("local t = {} for i = 1, 20 do t[i] = ('x'):rep(1e6):sub(2) end")]
-    [InlineData("string.pack('c2000000000', 1 // 1)")]
+    [InlineData("struct.pack('c0c0', half, half)")]
     [InlineData("string.byte(('x'):rep(4e6), 1, -1)")]
     public void Memory_ends_at_its_limit_wherever_a_script_keeps_it(string script) => Assert.Equal(
         "-ERR the script was stopped at 33554432 bytes of memory; nothing was changed" + Line,
@@ -87,7 +87,6 @@ public sealed class ScriptLimitTests
     public void A_loop_can_change_the_ends_of_a_long_string(string script, int result) =>
         Assert.Equal($":{result}", _edit.Evaluate("local n, s = 0, ('123456789,'):rep(2e4) " + script));
 
-    /// <summary>The release 0.2.0 runs about so many rounds within its limit.</summary>
     [Theory]
     [Trait("Category", "Slow")]
     [InlineData(2000, "s = s:sub(1, 1e5) .. 'x' .. s:sub(1e5 + 2)")]
@@ -107,7 +106,7 @@ public sealed class ScriptLimitTests
     [InlineData(500, "string.rep('abcdefghij', 2e4)")]
     [InlineData(750, "assert(#string.format('%s:%d', s, i) > #s)")]
     [InlineData(120, "assert(#string.format('%q', s) == #s + 2)")]
-    public void A_loop_over_a_long_string_gets_as_far_as_in_the_release(int rounds, string body) => Assert.Equal(
+    public void A_loop_over_a_long_string_has_room_for_so_many_rounds(int rounds, string body) => Assert.Equal(
         ":1", _edit.Evaluate($$"""
             local s, seen = ('123456789,'):rep(2e4), {}
             local copy, larger = s:upper(), s:gsub('1', '2', 1)
@@ -125,7 +124,7 @@ public sealed class ScriptLimitTests
     [InlineData(400_000, "t[#t + 1] = i")]
     [InlineData(25_000, "assert(not pcall(error, 'x'))")]
     [InlineData(10_000, "assert(not pcall(redis.call, 'incrby', KEYS[1], 'x'))")]
-    public void A_short_loop_gets_as_far_as_in_the_release(int rounds, string body) => Assert.Equal(
+    public void A_short_loop_has_room_for_so_many_rounds(int rounds, string body) => Assert.Equal(
         ":1", _edit.Evaluate($"local t, key = {{}}, 'user:' .. 12345 for i = 1, {rounds} do {body} end return 1"));
 
     [Fact]
@@ -220,7 +219,7 @@ public sealed class ScriptLimitTests
         Assert.EndsWith(end, _edit.Evaluate("\n" + script), StringComparison.Ordinal);
 
     [Fact]
-    public void An_unknown_global_is_nil_as_in_the_releases() => Assert.Equal(":7", _edit.Evaluate("return x or 7"));
+    public void An_unknown_global_is_nil() => Assert.Equal(":7", _edit.Evaluate("return x or 7"));
 
     /// <summary>The limits of nesting fit a thread with 1 MiB of stack. A smaller one refuses the script.</summary>
     [Theory]

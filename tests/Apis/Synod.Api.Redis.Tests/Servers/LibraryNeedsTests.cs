@@ -69,26 +69,12 @@ public sealed class LibraryNeedsTests(RedisUnderTest synod, RealRedis redis)
             .Select(static script => new[] { "EVAL", script, "1", "script" }));
 
     [Theory]
-    [InlineData("return 7 // 2 .. ':' .. (1 << 62) + 1", "\"3:4611686018427387905\"")]
-    [InlineData("return 10 // 2 .. '//' .. 10 / 2", "\"5//5.0\"")]
-    [InlineData("return '//' .. 10 / 2 -- 1 // 2", "\"//5\"")]
-    public void A_script_with_operators_of_Lua_5_4_keeps_its_integers(string script, string answer)
-    {
-        using var client = new RespClient(synod.Port);
-        Assert.Equal(answer, client.Ask("EVAL", script, "0"));
-    }
-
-    /// <summary>These are the answers of the release 0.1.0.</summary>
-    [Theory]
     [InlineData("return 'id:' .. 1798529177 * 1000000 + 123457", "\"id:1798529177123457\"")]
     [InlineData("return table.concat({1798529177 * 1000000 + 123457})", "\"1798529177123457\"")]
-    [InlineData("return tostring(300000000000000 // 1.5)", "\"200000000000000\"")]
     [InlineData("return tostring(0 * -1)", "\"0\"")]
-    [InlineData("return math.type(1 + 1)", "\"integer\"")]
-    [InlineData("return string.unpack('z', string.pack('z', 1 + 1))", "\"2\"")]
     [InlineData("return redis.error_reply(400 + 4)", "-404")]
     [InlineData("local t = {('a'):rep(2000):byte(1, -1)} for i = 1, 60 do table.concat(t) end return 1", "1")]
-    public void Scripts_for_the_first_release_keep_their_results(string script, string answer)
+    public void A_whole_number_becomes_a_text_with_all_its_digits(string script, string answer)
     {
         using var client = new RespClient(synod.Port);
         Assert.Equal(answer, client.Ask("EVAL", script, "0"));

@@ -28,8 +28,8 @@ internal readonly record struct Operand(Ending Ending = Ending.Other, string? Na
 /// </summary>
 internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
 {
-    private const int ConcatPriority = 9;
-    private const int UnaryPriority = 12;
+    private const int ConcatPriority = 4;
+    private const int UnaryPriority = 7;
 
     /// <summary>A constructor stores its items in groups of this size, which limits the stack.</summary>
     private const int ItemsPerStore = 50;
@@ -169,18 +169,12 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
         "<=" => (Op.LessOrEqual, 3),
         ">" => (Op.Greater, 3),
         ">=" => (Op.GreaterOrEqual, 3),
-        "|" => (Op.BitOr, 4),
-        "~" => (Op.BitXor, 5),
-        "&" => (Op.BitAnd, 6),
-        "<<" => (Op.ShiftLeft, 7),
-        ">>" => (Op.ShiftRight, 7),
         ".." => (Op.Concat, ConcatPriority),
-        "+" => (Op.Add, 10),
-        "-" => (Op.Subtract, 10),
-        "*" => (Op.Multiply, 11),
-        "/" => (Op.Divide, 11),
-        "//" => (Op.FloorDivide, 11),
-        "%" => (Op.Modulo, 11),
+        "+" => (Op.Add, 5),
+        "-" => (Op.Subtract, 5),
+        "*" => (Op.Multiply, 6),
+        "/" => (Op.Divide, 6),
+        "%" => (Op.Modulo, 6),
         "^" => (Op.Power, UnaryPriority + 1),
         _ => null,
     };
@@ -190,9 +184,9 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
         var token = tokens.Next;
         switch (token.Kind)
         {
-            case "not" or "-" or "#" or "~":
+            case "not" or "-" or "#":
                 tokens.Take();
-                var op = token.Kind switch { "not" => Op.Not, "-" => Op.Negate, "#" => Op.Length, _ => Op.BitNot };
+                var op = token.Kind switch { "not" => Op.Not, "-" => Op.Negate, _ => Op.Length };
                 code.Emit(op, 0, names: [Read(UnaryPriority).Name]);
                 return default;
             case "nil" or "true" or "false" or Lexer.String or Lexer.Number:
@@ -200,8 +194,7 @@ internal sealed class ExpressionParser(TokenReader tokens, FunctionBuilder code)
                 {
                     "nil" => default,
                     Lexer.String => token.Text,
-                    Lexer.Number =>
-                        LuaNumbers.Parse(token.Text, tokens.HasIntegers) ?? throw tokens.Error("malformed number"),
+                    Lexer.Number => LuaNumbers.Parse(token.Text) ?? throw tokens.Error("malformed number"),
                     _ => (LuaValue)(token.Kind == "true"),
                 };
                 tokens.Take();

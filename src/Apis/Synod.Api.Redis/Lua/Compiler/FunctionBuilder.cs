@@ -1,26 +1,19 @@
 namespace Synod.Api.Redis.Lua.Compiler;
 
-/// <summary>The start of a block: the numbers of local variables, labels and unresolved jumps before it.</summary>
-internal readonly record struct Scope(int Locals, int Labels, int Jumps);
+/// <summary>The start of a block: the numbers of local variables and unresolved breaks before it.</summary>
+internal readonly record struct Scope(int Locals, int Breaks);
 
 /// <summary>Collects the instructions of one function, and resolves its variables and jumps.</summary>
 internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionBuilder? outer = null)
 {
-    /// <summary>The label behind a loop. No label of a script has this name.</summary>
-    public const string Break = "break";
-
     /// <summary>The most local variables in scope, beside the slot for <c>arg</c>.</summary>
     private const int LocalsMax = 200;
-
-    /// <summary>Comparing this many labels or jumps counts as one token.</summary>
-    private const int ComparisonsPerToken = 32;
 
     private readonly List<Instruction> _code = [];
     private readonly List<Variable> _locals = [];
     private readonly List<(bool IsLocal, int Index)> _captures = [];
     private readonly Dictionary<Variable, int> _upvalues = [];
-    private readonly List<(string Name, int At, int Locals)> _labels = [];
-    private readonly List<(string Name, int At)> _jumps = [];
+    private readonly List<int> _breaks = [];
 
     /// <summary>The variables in scope, also those of the enclosing functions.</summary>
     private readonly Dictionary<string, Variable> _visible = outer?._visible ?? new(StringComparer.Ordinal);
@@ -40,7 +33,7 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
 
     public bool HasArgTable { get; set; }
 
-    public Scope Scope => new(_locals.Count, _labels.Count, _jumps.Count);
+    public Scope Scope => new(_locals.Count, _breaks.Count);
 
     public Instruction this[int index]
     {
@@ -112,7 +105,7 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
         }
     }
 
-    /// <summary>Ends the variables and labels of a block. The caller removes its values from the stack.</summary>
+    /// <summary>Ends the variables of a block. The caller removes its values from the stack.</summary>
     public void End(Scope scope)
     {
         for (; _locals.Count > scope.Locals; _locals.RemoveAt(_locals.Count - 1))
@@ -123,58 +116,34 @@ internal sealed class FunctionBuilder(TokenReader tokens, Chunk chunk, FunctionB
                 _visible.Add(hidden.Name, hidden);
             }
         }
-        _labels.RemoveRange(scope.Labels, _labels.Count - scope.Labels);
-        tokens.AddSize((_jumps.Count - scope.Jumps) / ComparisonsPerToken);
-        foreach (var (_, at) in _jumps.Skip(scope.Jumps))
-        {
-            _code[at] = _code[at] with { B = Math.Min(_code[at].B, scope.Locals) };
-        }
     }
 
-    public void GoTo(string label)
+    public void Break()
     {
-        tokens.AddSize(_labels.Count / ComparisonsPerToken);
-        if (_labels.FindLastIndex(known => known.Name == label) is >= 0 and var index)
+        if (Loops == 0)
         {
-            Emit(Op.JumpOut, 0, _labels[index].At, _labels[index].Locals);
+            throw tokens.Error("no loop to break");
         }
-        else
-        {
-            _jumps.Add((label, Emit(Op.JumpOut, 0, b: Depth)));
-        }
+        _breaks.Add(Emit(Op.JumpOut, 0));
     }
 
-    /// <summary>Lets the jumps to a label since the start of a block go to the next instruction.</summary>
-    public void Label(Scope scope, string label)
+    /// <summary>Lets the breaks of a loop go to the next instruction, without the variables of the loop.</summary>
+    /// <param name="outside">The scope before the loop.</param>
+    public void LandBreaks(Scope outside)
     {
-        tokens.AddSize((_jumps.Count - scope.Jumps) / ComparisonsPerToken);
-        var kept = scope.Jumps;
-        foreach (var (name, at) in _jumps[kept..])
+        foreach (var at in _breaks[outside.Breaks..])
         {
-            if (name != label)
-            {
-                _jumps[kept++] = (name, at);
-            }
-            else if (_code[at].B < Depth && !(tokens.IsAtBlockEnd && tokens.Next.Kind != "until"))
-            {
-                throw tokens.Error($"<goto {label}> jumps into the scope of a local variable", near: false);
-            }
-            else
-            {
-                Land(at);
-            }
+            _code[at] = _code[at] with { A = Here, B = outside.Locals };
         }
-        _jumps.RemoveRange(kept, _jumps.Count - kept);
-        _labels.AddRange(label == Break ? [] : [(label, Here, Depth)]);
+        _breaks.RemoveRange(outside.Breaks, _breaks.Count - outside.Breaks);
     }
 
     public Prototype Finish(int parameters)
     {
-        SetTop(0); // A goto to the end can skip local variables, so the real depth can be lower.
+        SetTop(0);
         Emit(Op.Return, 0, 0);
         End(default);
-        return _jumps is [var (label, _), ..] ? throw tokens.Error($"no visible label '{label}' for goto", near: false)
-            : new Prototype(chunk, [.. _code], parameters, HasVarargs, HasArgTable, [.. _captures]);
+        return new Prototype(chunk, [.. _code], parameters, HasVarargs, HasArgTable, [.. _captures]);
     }
 
     private int UpvalueOf(Variable variable)

@@ -71,27 +71,20 @@ internal enum Op : byte
     Not,
     Negate,
     Length,
-    BitNot,
 
-    /// <summary>The binary operators follow: arithmetic, then comparisons, then those on bits.</summary>
+    /// <summary>The binary operators follow: arithmetic, then comparisons.</summary>
     Add,
     Subtract,
     Multiply,
     Divide,
     Modulo,
     Power,
-    FloorDivide,
     Equal,
     NotEqual,
     Less,
     LessOrEqual,
     Greater,
     GreaterOrEqual,
-    BitAnd,
-    BitOr,
-    BitXor,
-    ShiftLeft,
-    ShiftRight,
 }
 
 /// <summary>
@@ -131,12 +124,6 @@ internal sealed class Chunk
 
     public Prototype Main { get; private set; } = null!;
 
-    /// <summary>Whether the text uses an operator or function that only Lua 5.4 has.</summary>
-    public bool HasIntegers { get; private set; }
-
-    /// <summary>Whether the text has an operator or a label that Lua 5.1 cannot compile.</summary>
-    public bool HasLua54Symbols { get; private set; }
-
     /// <summary>About the size of the compiled code.</summary>
     public long Bytes { get; private set; }
 
@@ -146,12 +133,11 @@ internal sealed class Chunk
     /// <summary>Compiles a text, in which each character is a byte.</summary>
     /// <param name="text">The source.</param>
     /// <param name="name">Its name in errors.</param>
-    /// <param name="hasIntegers">Whether it is for Lua 5.4; null if the text tells that.</param>
     /// <exception cref="LuaException">The text has an error.</exception>
-    public static Chunk Compile(string text, string name, bool? hasIntegers)
+    public static Chunk Compile(string text, string name)
     {
-        var tokens = new TokenReader(text, name, hasIntegers);
-        var chunk = new Chunk(name) { HasIntegers = tokens.HasIntegers, HasLua54Symbols = tokens.HasLua54Symbols };
+        var tokens = new TokenReader(text, name);
+        var chunk = new Chunk(name);
         chunk.Main = new StatementParser(tokens, new FunctionBuilder(tokens, chunk)).ReadMain();
         chunk.Bytes = (TokenBytes * (long)tokens.Size) + (2L * text.Length);
         return chunk;

@@ -9,7 +9,7 @@ namespace Synod.Api.Redis.Lua.Compiler;
 /// <param name="Line">The line at its end.</param>
 internal readonly record struct Token(string Kind, string Text, int Line);
 
-/// <summary>Splits a text into the tokens of Lua 5.1. It also knows the symbols and escapes of Lua 5.4.</summary>
+/// <summary>Splits a text into the tokens of Lua 5.1. It also knows the escapes of later versions.</summary>
 internal sealed class Lexer(string text)
 {
     public const string Name = "<name>";
@@ -20,7 +20,7 @@ internal sealed class Lexer(string text)
 
     private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> Words = (
         "and break do else elseif end false for function if in local nil not or repeat return then true until while "
-        + "... .. == ~= <= >= // << >> :: + - * / % ^ # < > = ( ) { } [ ] ; : , . & | ~")
+        + "... .. == ~= <= >= + - * / % ^ # < > = ( ) { } [ ] ; : , .")
         .Split(' ').ToFrozenSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
 
     private int _position;

@@ -26,8 +26,8 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         for (var hasMore = tokens.Next.Kind != ")"; hasMore; hasMore = !code.HasVarargs && tokens.TryTake(","))
         {
             code.HasVarargs = tokens.TryTake("...");
-            code.HasArgTable = code.HasVarargs && !tokens.HasIntegers;
-            parameters.Add(code.HasVarargs ? code.HasArgTable ? "arg" : Hidden
+            code.HasArgTable = code.HasVarargs;
+            parameters.Add(code.HasVarargs ? "arg"
                 : tokens.Next.Kind == Lexer.Name ? tokens.Take().Text : throw tokens.Error("<name> or '...' expected"));
         }
         tokens.Take(")");
@@ -41,10 +41,9 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
     private void ReadStatements()
     {
         tokens.Enter();
-        var scope = code.Scope;
         while (!tokens.IsAtBlockEnd && tokens.Next.Kind != "return")
         {
-            ReadStatement(scope);
+            ReadStatement();
         }
         if (tokens.TryTake("return"))
         {
@@ -69,9 +68,9 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         code.SetTop(scope.Locals);
     }
 
-    private void ReadStatement(Scope block)
+    private void ReadStatement()
     {
-        if (tokens.TryTake(";") || TryReadKeyword(block))
+        if (tokens.TryTake(";") || TryReadKeyword())
         {
             return;
         }
@@ -97,7 +96,7 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         Assign(targets, depth);
     }
 
-    private bool TryReadKeyword(Scope block)
+    private bool TryReadKeyword()
     {
         Action<Token>? read = tokens.Next.Kind switch
         {
@@ -106,10 +105,7 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
             "local" => ReadLocal,
             "function" => ReadNamedFunction,
             "do" => ReadDo,
-            "break" => _ => code.GoTo(code.Loops > 0 ? FunctionBuilder.Break : throw tokens.Error("no loop to break")),
-            Lexer.Name when tokens is { Next.Text: "goto", SecondKind: Lexer.Name } => _ =>
-                code.GoTo(tokens.Take().Text),
-            "::" => _ => ReadLabel(block),
+            "break" => _ => code.Break(),
             _ => null,
         };
         read?.Invoke(tokens.Take());
@@ -120,23 +116,6 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
     {
         ReadBlock();
         tokens.Close("end", keyword);
-    }
-
-    /// <summary>Reads all labels in a row, because all are at the end of the block if the last one is.</summary>
-    private void ReadLabel(Scope block)
-    {
-        var names = new List<string>();
-        do
-        {
-            names.Add(tokens.Take(Lexer.Name));
-            tokens.Take("::");
-            while (tokens.Next.Kind == ";")
-            {
-                tokens.Take();
-            }
-        }
-        while (tokens.TryTake("::"));
-        names.ForEach(name => code.Label(block, name));
     }
 
     /// <summary>Turns the read of a variable into its assignment. A table and its key stay on the stack.</summary>
@@ -250,7 +229,7 @@ internal sealed class StatementParser(TokenReader tokens, FunctionBuilder code)
         code.End(outside);
         code.Land(exit);
         code.Emit(Op.SetTop, outside.Locals - code.Depth, outside.Locals);
-        code.Label(outside, FunctionBuilder.Break);
+        code.LandBreaks(outside);
     }
 
     /// <summary>Pushes the three hidden values of a <c>for</c>.</summary>

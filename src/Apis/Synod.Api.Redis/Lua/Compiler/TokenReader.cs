@@ -14,26 +14,16 @@ internal sealed class TokenReader
     private int _index;
     private int _nesting;
 
-    public TokenReader(string text, string name, bool? hasIntegers)
+    public TokenReader(string text, string name)
     {
         var lexer = new Lexer(text);
-        var namesLua54 = false;
         while (_tokens is not [.., { Kind: Lexer.End or Lexer.Error }])
         {
             AddSize(1);
             _tokens.Add(lexer.Read());
-            HasLua54Symbols |= _tokens is [.., { Kind: "//" or "&" or "|" or "~" or "<<" or ">>" or "::" }];
-            namesLua54 |= _tokens is [.., var library, { Kind: "." }, var member] && (library.Text, member.Text)
-                is ("math", "tointeger" or "maxinteger" or "mininteger" or "type" or "ult")
-                or ("string", "pack" or "unpack");
         }
         _name = name;
-        HasIntegers = hasIntegers ?? (HasLua54Symbols || namesLua54);
     }
-
-    public bool HasIntegers { get; }
-
-    public bool HasLua54Symbols { get; }
 
     public int Size { get; private set; }
 

@@ -168,9 +168,9 @@ internal static class BaseLibrary
             (number, isTooLarge) = ((ulong)next, isTooLarge || next > ulong.MaxValue);
         }
         // Redis reads the digits with strtoul, which saturates and has no sign.
-        number = isTooLarge && !call.Lua.HasIntegers ? ulong.MaxValue : isNegative ? unchecked(0 - number) : number;
+        number = isTooLarge ? ulong.MaxValue : isNegative ? unchecked(0 - number) : number;
         return call.Return(!isValid ? default
-            : number <= long.MaxValue || call.Lua.HasIntegers ? (LuaValue)(long)number : (LuaValue)(double)number);
+            : number <= long.MaxValue ? (LuaValue)(long)number : (LuaValue)(double)number);
     }
 
     private static int RawSet(LuaCall call)
@@ -212,7 +212,7 @@ internal static class BaseLibrary
         Chunk chunk;
         try
         {
-            chunk = Chunk.Compile(text, name, lua.HasIntegers);
+            chunk = Chunk.Compile(text, name);
         }
         catch (LuaException error)
         {

@@ -1,11 +1,10 @@
 namespace Synod.Api.Redis.Lua.Libraries;
 
 /// <summary>
-/// Packs values as bytes for Redis's library <c>struct</c>, and for <c>string.pack</c> of Lua 5.4. In the first,
-/// <c>s</c> ends with a zero and <c>c0</c> has any length. In the second, <c>z</c> ends with a zero, and <c>s</c>
-/// follows its length. Both have the sizes and byte order of x86-64 on every machine.
+/// Packs values as bytes for Redis's library <c>struct</c>. The option <c>s</c> ends with a zero, and <c>c0</c> has any
+/// length. Sizes and byte order are those of x86-64 on every machine.
 /// </summary>
-internal sealed class BinaryFormat(LuaCall call, bool isStruct)
+internal sealed class BinaryFormat(LuaCall call)
 {
     private const int IntegerBytesMax = 32;
     private const int ItemSteps = 8;
@@ -16,58 +15,53 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
     private int _alignment = 1;
 
     public static (string, LuaValue)[] Struct => BaseLibrary.Functions(
-        ("pack", static call => new BinaryFormat(call, isStruct: true).Pack()),
-        ("unpack", static call => new BinaryFormat(call, isStruct: true).Unpack()),
-        ("size", static call => new BinaryFormat(call, isStruct: true).Measure()));
+        ("pack", static call => new BinaryFormat(call).Pack()),
+        ("unpack", static call => new BinaryFormat(call).Unpack()),
+        ("size", static call => new BinaryFormat(call).Measure()));
 
-    public int Measure()
+    private int Measure()
     {
         var position = 0L;
         while (TryRead(position, out var kind, out var size, out var padding))
         {
-            position += kind is 's' or 'z' || (kind == 'c' && size == 0 && isStruct)
+            position += kind == 's' || (kind == 'c' && size == 0)
                 ? throw call.Wrong(1, $"option '{(kind == 'c' ? "c0" : "s")}' has no fixed size")
-                    : padding + (long)size;
+                : padding + (long)size;
         }
         return call.Return(position);
     }
 
-    public int Pack()
+    private int Pack()
     {
         var (result, number) = (new LuaText(call.Lua), 1);
         while (TryRead(result.Length, out var kind, out var size, out var padding))
         {
             result.Add('\0', padding + (kind == 'x' ? 1 : 0));
             number += kind == 'x' ? 0 : 1;
-            var text = kind is 's' or 'z' or 'c' ? call.Text(number) : "";
-            if (kind == 'c' && (isStruct ? text.Length < size : text.Length > size))
+            var text = kind is 's' or 'c' ? call.Text(number) : "";
+            if (kind == 'c' && text.Length < size)
             {
-                throw call.Wrong(number, isStruct ? "string too short" : "string longer than given size");
+                throw call.Wrong(number, "string too short");
             }
-            if (kind is 'i' or 'u' or 'f' or 's')
+            if (kind is 'i' or 'u' or 'f')
             {
-                var bits = kind == 's' ? text.Length : BitsOf(number, kind, size);
-                if (!isStruct && kind != 'f' && Extend(bits, size, isSigned: kind == 'i') != bits)
-                {
-                    throw call.Wrong(number, "integer overflow");
-                }
+                var bits = BitsOf(number, kind, size);
                 for (var i = 0; i < size; i++)
                 {
                     var place = _isBigEndian ? size - 1 - i : i;
-                    result.Add((char)(byte)(place < 8
-                        ? bits >> (8 * place) : !isStruct && kind == 'i' ? bits >> 63 : 0));
+                    result.Add((char)(byte)(place < 8 ? bits >> (8 * place) : 0));
                 }
             }
-            result.Add(kind == 'c' && size > 0 ? text.AsSpan(0, Math.Min(size, text.Length)) : text);
-            result.Add('\0', kind == 'z' ? 1 : kind == 'c' ? Math.Max(0, size - text.Length) : 0);
+            result.Add(kind == 'c' && size > 0 ? text.AsSpan(0, size) : text);
+            result.Add('\0', kind == 's' ? 1 : 0);
         }
         return call.Return(result.Finish());
     }
 
-    public int Unpack()
+    private int Unpack()
     {
         var (lua, data, count) = (call.Lua, call.Text(2), 0);
-        var position = (isStruct ? call.Integer(3, 1) : StringLibrary.PositionOf(call.Integer(3, 1), data.Length)) - 1;
+        var position = call.Integer(3, 1) - 1;
         if (position < 0 || position > int.MaxValue)
         {
             throw position < 0 ? call.Wrong(3, "offset must be 1 or greater") : call.Wrong(2, "data string too short");
@@ -76,23 +70,19 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
         {
             position += padding;
             var length = (long)size;
-            if (kind == 'c' && size == 0 && isStruct)
+            if (kind == 'c' && size == 0)
             {
                 length = count-- > 0 && LuaNumbers.Of(lua, lua.Pop()) is { } previous
                     ? LuaNumbers.Truncate(previous) : throw call.Error("format 'c0' needs a previous size");
             }
-            else if (kind == 'z')
+            else if (kind == 's')
             {
                 length = position > data.Length ? -1 : data.AsSpan((int)position).IndexOf('\0');
                 lua.Work.SpendCopy(length < 0 ? data.Length : length);
                 length = length >= 0 ? length : throw call.Error("unfinished string in data");
             }
-            else if (kind == 's')
-            {
-                length = ReadBits(Take(size));
-            }
             var bytes = Take(length);
-            position += kind == 'z' ? 1 : 0;
+            position += kind == 's' ? 1 : 0;
             count += kind == 'x' ? 0 : call.Return(kind is 'i' or 'u' or 'f'
                 ? NumberOf(ReadBits(bytes), kind, size) : lua.Memory.Count(bytes.ToString()));
         }
@@ -116,10 +106,9 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
             ? (long)(ulong)value.Number : LuaNumbers.Truncate(value);
     }
 
-    private LuaValue NumberOf(long bits, char kind, int size) =>
+    private static LuaValue NumberOf(long bits, char kind, int size) =>
         kind == 'f' ? size == 4 ? BitConverter.Int32BitsToSingle((int)bits) : BitConverter.Int64BitsToDouble(bits)
-        : kind == 'u' && bits < 0 && isStruct
-        ? (LuaValue)(double)(ulong)bits : (LuaValue)Extend(bits, size, kind == 'i');
+        : kind == 'u' && bits < 0 ? (LuaValue)(double)(ulong)bits : (LuaValue)Extend(bits, size, kind == 'i');
 
     private long ReadBits(ReadOnlySpan<char> bytes)
     {
@@ -132,7 +121,7 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
     }
 
     /// <summary>
-    /// Reads the next item. Its kind is i, u or f for a number, c, s or z for a string, or x for a gap.
+    /// Reads the next item. Its kind is i, u or f for a number, c or s for a string, or x for a gap.
     /// </summary>
     private bool TryRead(long position, out char kind, out int size, out int padding)
     {
@@ -145,15 +134,12 @@ internal sealed class BinaryFormat(LuaCall call, bool isStruct)
                 'b' or 'B' => ('i', 1),
                 'h' or 'H' => ('i', 2),
                 'l' or 'L' or 'T' => ('i', 8),
-                'j' or 'J' when !isStruct => ('i', 8),
                 'i' or 'I' => ('i', ReadSize(4, IntegerBytesMax)),
                 'f' => ('f', 4),
                 'd' => ('f', 8),
-                'n' when !isStruct => ('f', 8),
                 'x' => ('x', 1),
                 'c' => ('c', ReadSize(1, int.MaxValue)),
-                's' => isStruct ? ('z', 0) : ('s', ReadSize(8, IntegerBytesMax)),
-                'z' when !isStruct => ('z', 0),
+                's' => ('s', 0),
                 ' ' or '<' or '>' or '=' or '!' => (' ', 0),
                 _ => throw call.Wrong(1, $"invalid format option '{letter}'"),
             };

@@ -90,7 +90,7 @@ internal sealed class JsonDecoder(LuaCall call, string text)
             _position += length > 0 && Rest[0] != '.' && (isStandard || _settings.DecodesInvalid[0] != 0) ? length
                 : throw Expected("value");
             _lua.Work.Spend(2L * length);
-            _lua.Push(LuaNumbers.Narrow(_lua, number));
+            _lua.Push(number);
         }
     }
 

@@ -16,8 +16,7 @@ internal static class MathLibrary
 
     public static (string, LuaValue)[] All =>
     [
-        ("pi", Math.PI), ("huge", double.PositiveInfinity), ("maxinteger", long.MaxValue),
-            ("mininteger", long.MinValue),
+        ("pi", Math.PI), ("huge", double.PositiveInfinity),
         .. BaseLibrary.Functions(
             ("acos", Of(Math.Acos)), ("asin", Of(Math.Asin)), ("cos", Of(Math.Cos)), ("cosh", Of(Math.Cosh)),
             ("sin", Of(Math.Sin)), ("sinh", Of(Math.Sinh)), ("tan", Of(Math.Tan)), ("tanh", Of(Math.Tanh)),
@@ -28,8 +27,7 @@ internal static class MathLibrary
             ("modf", static call =>
                 call.Return(Round(call, Math.Truncate), call.Number(1) is var x && double.IsInfinity(x)
                 ? double.CopySign(0, x) : double.CopySign(x - Math.Truncate(x), x))),
-            ("abs", static call => call.Return(call.Numeric(1) is { IsInteger: true } x && call.Lua.HasIntegers
-                ? (LuaValue)(x.Integer < 0 ? unchecked(-x.Integer) : x.Integer) : Math.Abs(call.Number(1)))),
+            ("abs", static call => call.Return(Math.Abs(call.Number(1)))),
             ("atan", static call => call.Return(
                 call[2].IsNil ? Math.Atan(call.Number(1)) : Math.Atan2(call.Number(1), call.Number(2)))),
             ("atan2", static call => call.Return(Math.Atan2(call.Number(1), call.Number(2)))),
@@ -38,13 +36,7 @@ internal static class MathLibrary
             ("ldexp", static call => call.Return(Math.ScaleB(call.Number(1), unchecked((int)call.Integer(2))))),
             ("frexp", Split), ("log", Logarithm), ("fmod", Remainder), ("mod", Remainder),
             ("max", static call => Extreme(call, Op.Greater)), ("min", static call => Extreme(call, Op.Less)),
-            ("random", Random), ("randomseed", Seed),
-            ("type", static call =>
-                call.Return(!call.Any(1).IsNumber ? null : call[1].IsInteger ? "integer" : "float")),
-            ("tointeger", static call => call.Return(
-                LuaNumbers.Of(call.Lua, call.Any(1)) is { } x && x.TryGetWhole(out var whole)
-                    ? whole : default(LuaValue))),
-            ("ult", static call => call.Return((ulong)call.Integer(1) < (ulong)call.Integer(2)))),
+            ("random", Random), ("randomseed", Seed)),
     ];
 
     /// <summary>These compute with 32 bits, and their results have a sign.</summary>
@@ -69,7 +61,7 @@ internal static class MathLibrary
     };
 
     private static LuaValue Round(LuaCall call, Func<double, double> function) =>
-        call.Numeric(1) is var x && x.IsInteger ? x : LuaNumbers.Narrow(call.Lua, function(x.Number));
+        call.Numeric(1) is var x && x.IsInteger ? x : function(x.Number);
 
     private static int Split(LuaCall call)
     {
@@ -90,11 +82,8 @@ internal static class MathLibrary
         });
     }
 
-    private static int Remainder(LuaCall call) => call.Return(
-        (call.Numeric(1), call.Numeric(2)) is ({ IsInteger: true } x, { IsInteger: true, Integer: not 0 } y)
-            && call.Lua.HasIntegers
-            ? (LuaValue)(y.Integer == -1 ? 0 : x.Integer % y.Integer)
-            : LuaNumbers.Remainder(call.Lua, call.Number(1), call.Number(2)));
+    private static int Remainder(LuaCall call) =>
+        call.Return(LuaNumbers.Remainder(call.Lua, call.Number(1), call.Number(2)));
 
     private static int Extreme(LuaCall call, Op isBetter)
     {

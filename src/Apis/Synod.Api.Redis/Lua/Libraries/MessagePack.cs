@@ -158,11 +158,11 @@ internal sealed class MessageUnpacker(LuaCall call, string input, int position)
             0xC0 => default,
             0xC2 or 0xC3 => code == 0xC3,
             < 0x80 or >= 0xE0 => (long)(sbyte)code,
-            0xCA => LuaNumbers.Narrow(_lua, BitConverter.UInt32BitsToSingle((uint)Read(4))),
-            0xCB => LuaNumbers.Narrow(_lua, BitConverter.UInt64BitsToDouble(Read(8))),
-            >= 0xCC and <= 0xCF => LuaNumbers.Narrow(_lua, (double)Read(1 << (code - 0xCC))),
+            0xCA => (double)BitConverter.UInt32BitsToSingle((uint)Read(4)),
+            0xCB => BitConverter.UInt64BitsToDouble(Read(8)),
+            >= 0xCC and <= 0xCF => (LuaValue)(double)Read(1 << (code - 0xCC)),
             >= 0xD0 and <= 0xD3 when 64 - (8 << (code - 0xD0)) is var unused =>
-                LuaNumbers.Narrow(_lua, (double)((long)(Read(1 << (code - 0xD0)) << unused) >> unused)),
+                (double)((long)(Read(1 << (code - 0xD0)) << unused) >> unused),
             (>= 0xA0 and <= 0xBF) or (>= 0xD9 and <= 0xDB) =>
                 _lua.Memory.Count(Take(code <= 0xBF ? (ulong)code - 0xA0 : Read(1 << (code - 0xD9))).ToString()),
             <= 0x9F => ReadTable((ulong)code & 0x0F, isArray: code >= 0x90),

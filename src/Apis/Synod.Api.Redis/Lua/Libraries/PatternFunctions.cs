@@ -36,11 +36,11 @@ internal static class PatternFunctions
         return call.Return(default(LuaValue));
     }
 
-    /// <summary><c>string.gmatch</c>. Lua 5.4 skips an empty match that directly follows another match.</summary>
+    /// <summary><c>string.gmatch</c>.</summary>
     public static int Iterate(LuaCall call)
     {
         var (lua, text, pattern) = (call.Lua, call.Text(1), call.Text(2));
-        var (start, lastEnd, first) = (StartOf(call, text.Length), -1, default(PatternItem));
+        var (start, first) = (StartOf(call, text.Length), default(PatternItem));
         lua.Memory.Count(4 * LuaMemory.ClosureBytes);
         return call.Return(new NativeFunction(Next, text, pattern));
 
@@ -50,11 +50,10 @@ internal static class PatternFunctions
             first ??= new PatternItem(lua, pattern, 0);
             for (var matcher = new PatternMatcher(lua, text, first); start <= text.Length; start++)
             {
-                if (matcher.MatchAt(start = matcher.Skip(start)) is >= 0 and var end
-                    && !(lua.HasIntegers && end == lastEnd))
+                if (matcher.MatchAt(start = matcher.Skip(start)) is >= 0 and var end)
                 {
                     var count = Push(lua, matcher, start, end);
-                    (start, lastEnd) = (Math.Max(end, start + 1), end);
+                    start = Math.Max(end, start + 1);
                     return count;
                 }
             }
@@ -71,12 +70,12 @@ internal static class PatternFunctions
             ? call.Text(3) : throw call.Wrong(3, "string/function/table expected");
         var anchor = pattern.StartsWith('^') ? 1 : 0;
         var matcher = new PatternMatcher(lua, text, new PatternItem(lua, countMax > 0 ? pattern : "", anchor));
-        var (result, count, copied, lastEnd) = (new LuaText(lua), 0, 0, -1);
+        var (result, count, copied) = (new LuaText(lua), 0, 0);
         lua.Work.Spend(SearchSteps);
         for (var start = 0; count < countMax && start <= (anchor == 1 ? 0 : text.Length); start++)
         {
             var end = matcher.MatchAt(start = anchor == 1 ? start : matcher.Skip(start));
-            if (end < 0 || (end == lastEnd && lua.HasIntegers && call[3].Kind != LuaKind.Function))
+            if (end < 0)
             {
                 continue;
             }
@@ -92,7 +91,7 @@ internal static class PatternFunctions
             {
                 Expand(lua, template, matcher, text, start, end, result);
             }
-            (count, copied, lastEnd, start) = (count + 1, end, end, Math.Max(start, end - 1));
+            (count, copied, start) = (count + 1, end, Math.Max(start, end - 1));
         }
         result.Add(text.AsSpan(copied));
         return call.Return(result.Finish(), count);

@@ -21,10 +21,7 @@ internal static class StringLibrary
         ("byte", Bytes), ("char", Characters), ("rep", Repeat), ("format", Format),
         ("find", static call => PatternFunctions.Find(call, returnsPlace: true)),
         ("match", static call => PatternFunctions.Find(call, returnsPlace: false)),
-        ("gmatch", PatternFunctions.Iterate), ("gfind", PatternFunctions.Iterate), ("gsub", PatternFunctions.Replace),
-        ("pack", static call => new BinaryFormat(call, isStruct: false).Pack()),
-        ("unpack", static call => new BinaryFormat(call, isStruct: false).Unpack()),
-        ("packsize", static call => new BinaryFormat(call, isStruct: false).Measure()));
+        ("gmatch", PatternFunctions.Iterate), ("gfind", PatternFunctions.Iterate), ("gsub", PatternFunctions.Replace));
 
     /// <summary>Resolves a position that can count from the end. The result can be outside the text.</summary>
     public static long PositionOf(long position, int length) =>
@@ -187,7 +184,7 @@ internal static class StringLibrary
             case 's':
                 text = BaseLibrary.Show(call.Lua, call[number]).String ?? throw call.WrongType(number, "string");
                 return ("", precision >= 0 && precision < text.Length ? text[..precision] : text);
-            case 'q' when call[number].Kind <= LuaKind.True || (call[number].IsInteger && call.Lua.HasIntegers):
+            case 'q' when call[number].Kind <= LuaKind.True:
                 return ("", BaseLibrary.Show(call.Lua, call[number]).String!);
             case 'q':
                 Quote(call.Text(number), result);

@@ -84,7 +84,7 @@ internal static class TableLibrary
         var index = call.Integer(2, last);
         if (index < 1 || index > last)
         {
-            return lua.HasIntegers ? call.Return(default(LuaValue)) : 0;
+            return 0;
         }
         call.Return(list.Get(lua, index));
         Copy(lua, list, index + 1, last, list, index);
