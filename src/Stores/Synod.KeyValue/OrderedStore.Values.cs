@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Engine.Log;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue.Snapshots;
 using Synod.KeyValue.Values;
@@ -21,8 +20,6 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
 
     bool IFiledStateMachine.HasFiledValues => HasFiledValues;
 
-    bool IFiledStateMachine.NeedsValueFormat => NeedsValueFormat;
-
     long IFiledStateMachine.BytesFiledSinceSnapshot => _space.Values.BytesFiledSinceSnapshot;
 
     long IFiledStateMachine.SnapshotAfterBytes => Math.Max(_values!.SnapshotBytesMin, FiledPerMemory * Size.UsedBytes);
@@ -35,8 +32,6 @@ public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
     internal ValueFiles? Files => _space.Values.Files;
 
     internal bool HasFiledValues => _space.Values.Uses.Count > 0;
-
-    internal bool NeedsValueFormat => HasFiledValues || _space.Bytes.LongestBytes >= RecordOutbox.LongCommandBytesMin;
 
     /// <summary>Creates an empty store that moves values to files once it has got them.</summary>
     internal static OrderedStore WithFiles(ValueOptions options, ValueFiles? files = null)

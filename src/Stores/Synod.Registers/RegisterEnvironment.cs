@@ -18,9 +18,6 @@ namespace Synod.Registers;
 public sealed record RegisterEnvironment(
     NodeId Self, JournalOptions Journal, IPeers Peers, ulong Seed, Action WakeCore, Action WakeJournal)
 {
-    /// <summary>Can delay the writes of the journal.</summary>
-    public IStorageGate? Gate { get; init; }
-
     /// <summary>When checkpoints are taken.</summary>
     public CheckpointOptions Checkpoints { get; init; } = new();
 
@@ -44,18 +41,6 @@ public sealed record RegisterEnvironment(
 
     /// <summary>Whether these registers take transactions. Any thread may call it.</summary>
     public Func<bool> AllowsTransactions { get; init; } = static () => true;
-
-    /// <summary>
-    /// Whether these registers may store the horizons of decision 0065. Otherwise deleted registers stay while a voter
-    /// is away.
-    /// </summary>
-    public Func<bool> AllowsHorizons { get; init; } = static () => false;
-
-    /// <summary>Whether the data directory durably has format 7, in which the journal may have patches.</summary>
-    internal Func<bool> HasPatchFormat { get; init; } = static () => false;
-
-    /// <summary>Asks for that format. The core calls it when a patch changes a payload.</summary>
-    internal Action RequestPatchFormat { get; init; } = static () => { };
 
     /// <summary>See <see cref="IRegisterNode.ConfirmOlderMember"/>. Any thread may call it.</summary>
     public Action<Action<bool>> ConfirmOlderMember { get; init; } = static ended => ended(false);

@@ -62,9 +62,6 @@ public sealed class RegisterNode : IRegisterNode
     /// <inheritdoc/>
     public bool AllowsTransactions => _environment.AllowsTransactions();
 
-    /// <summary>Whether this node has stored a step of a transaction since its start. Read it between turns.</summary>
-    public bool HasStoredTransactions => _storage.Records.HadTransactions;
-
     /// <summary>Whether the journal has a horizon (decision 0065). Read it between turns.</summary>
     public bool HasStoredHorizons => _storage.Records.Horizons != default;
 
@@ -142,14 +139,11 @@ public sealed class RegisterNode : IRegisterNode
     {
         _storage.Start(opening, disk);
         _storage.Expiries.Dates = _environment.Dates;
-        _storage.UseGate(_environment.Gate);
         _storage.Table.Index = new RegisterIndex(_storage.Table, _function as IRegisterClasses);
-        _storage.Records.Patches.AreAllowed = _environment.HasPatchFormat;
         _acceptor = new RegisterAcceptor(
             _environment.Self, _options, _storage.Table, _storage.Records, _storage.Expiries, _storage.Floor);
         _acceptor.RefuseUpTo(_storage.Records.Membership.RefusedUpTo);
         _acceptor.PromiseAll(_storage.Mark);
-        _acceptor.Horizons.AreAllowed = _environment.AllowsHorizons;
         _membership = new RegisterMembership(
             _environment, _options, _function, _storage, _acceptor, _inbox, Counters);
         var requests = new RequestIntake(_environment, _options, _function, _storage, _membership, _inbox);

@@ -9,6 +9,8 @@ namespace Synod.Storage.Tests;
 
 public class DataDirectoryTests
 {
+    private static readonly string[] s_files = ["identity", "identity-copy"];
+
     private static readonly DirectoryRecord s_record = new(
         new DataIdentity(0x1234), 0xABCD, new NodeId(2), "n 2", true, true,
         [new MemberIdentity(new NodeId(1), new DataIdentity(5)),
@@ -29,7 +31,8 @@ public class DataDirectoryTests
     {
         Assert.NotNull(actual);
         Assert.Equal(expected.Members, actual.Members);
-        Assert.Equal(expected with { Members = [] }, actual with { Members = [] });
+        Assert.Equal(expected.MemberList.ToArray(), actual.MemberList.ToArray());
+        Assert.Equal(expected with { Members = actual.Members, MemberList = actual.MemberList }, actual);
     }
 
     [Checklist("12")]
@@ -51,58 +54,80 @@ public class DataDirectoryTests
         AssertSame(s_record, new DataDirectory(medium.Open()).Record);
     }
 
-    [Fact]
-    public void A_directory_of_the_first_format_is_read_and_gets_the_current_format()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    [InlineData(7)]
+    public void An_earlier_format_becomes_format_8_at_the_start_and_a_crash_meanwhile_loses_nothing(int format)
     {
-        var medium = WithFormat(1);
-        var directory = new DataDirectory(medium.Open());
-        AssertSame(s_record, directory.Record);
-        Assert.True(directory.NeedsRepair); // The next start saves it before it writes to the journal.
-        directory.Save(s_record, () => { });
-        foreach (var name in new[] { "identity", "identity-copy" })
+        var record = format < 4 ? s_record : s_record with { Incarnation = 3, MemberList = new byte[] { 1, 2, 3 } };
+        for (var completed = 0; completed <= 2; completed++)
         {
-            Assert.Contains("format 3", Encoding.UTF8.GetString(medium.Snapshot(name)), StringComparison.Ordinal);
+            var medium = WithFormat(format, record);
+            var disk = medium.Open();
+            disk.CompletesByHand = true;
+            var interrupted = new DataDirectory(disk);
+            interrupted.BeginSave(interrupted.Record!);
+            for (var i = 0; i < completed; i++)
+            {
+                Assert.True(disk.CompleteOne());
+                interrupted.Turn();
+            }
+            medium.LosePower();
+
+            new DataDirectory(medium.Open()).Repair(() => { });
+
+            medium.LosePower();
+            AssertSame(record, new DataDirectory(medium.Open()).Record);
+            Assert.All(s_files, name => Assert.Contains("format 8\n", TextOf(medium, name), StringComparison.Ordinal));
         }
     }
 
+    /// <summary>The journal could otherwise get records that a release of that format misreads.</summary>
     [Fact]
-    public void A_directory_with_files_of_values_has_format_5()
+    public void A_full_disk_keeps_an_earlier_format_and_refuses_the_start()
     {
-        var medium = WithFormat(3);
-        new DataDirectory(medium.Open()).Save(s_record with { HasValueFiles = true }, () => { });
+        var medium = WithFormat(4, s_record);
+        var disk = medium.Open();
+        disk.FaultOf = static _ => DiskFault.NoSpace;
 
-        Assert.Contains("format 5", Encoding.UTF8.GetString(medium.Snapshot("identity")), StringComparison.Ordinal);
-        var read = new DataDirectory(medium.Open()).Record!;
-        AssertSame(s_record, read with { HasValueFiles = false, MemberList = default });
-        Assert.True(read is { HasValueFiles: true, MemberList.IsEmpty: true });
+        var refusal = Assert.Throws<DirectoryRefusedException>(() => new DataDirectory(disk).Repair(() => { }));
+
+        Assert.False(refusal.IsDamage);
+        Assert.All(s_files, name => Assert.Contains("format 4\n", TextOf(medium, name), StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void A_directory_with_horizons_has_format_6_which_includes_format_5()
+    [Theory]
+    [InlineData(8)]
+    [InlineData(9)]
+    public void A_present_format_stays(int format)
     {
-        var medium = WithFormat(3);
-        new DataDirectory(medium.Open()).Save(s_record with { HasHorizons = true }, () => { });
-
-        Assert.Contains("format 6", Encoding.UTF8.GetString(medium.Snapshot("identity")), StringComparison.Ordinal);
-        Assert.True(new DataDirectory(medium.Open()).Record is { HasHorizons: true, HasValueFiles: true });
+        var directory = new DataDirectory(WithFormat(format, s_record).Open());
+        Assert.Equal((format, false), (directory.Record!.Format, directory.NeedsRepair));
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
     public void Another_format_is_refused_as_such(int format) => Assert.Contains(
-        "does not know", Refusal(() => _ = new DataDirectory(WithFormat(format).Open())), StringComparison.Ordinal);
+        "does not know", Refusal(() => _ = new DataDirectory(WithFormat(format, s_record).Open())),
+        StringComparison.Ordinal);
+
+    private static string TextOf(SimulatedMedium medium, string name) => Encoding.UTF8.GetString(medium.Snapshot(name));
 
     /// <summary>A medium with an identity that states another format.</summary>
-    private static SimulatedMedium WithFormat(int format)
+    private static SimulatedMedium WithFormat(int format, DirectoryRecord record)
     {
-        var medium = Saved(s_record);
+        var medium = Saved(record);
         var disk = medium.Open();
-        foreach (var name in new[] { "identity", "identity-copy" })
+        foreach (var name in s_files)
         {
-            var text = Encoding.UTF8.GetString(medium.Snapshot(name));
-            var body = text[..text.LastIndexOf("checksum", StringComparison.Ordinal)]
-                .Replace("format 3", $"format {format}", StringComparison.Ordinal);
+            var text = TextOf(medium, name);
+            var body = text[..text.LastIndexOf(format < 4 ? "incarnation" : "checksum", StringComparison.Ordinal)]
+                .Replace("format 8", $"format {format}", StringComparison.Ordinal);
             var bytes = Encoding.UTF8.GetBytes($"{body}checksum {Crc32C.Of(Encoding.UTF8.GetBytes(body)):x8}\n");
             disk.Submit(new DiskRequest(1, DiskOperation.ReplaceWhole, name, 0, bytes, 0));
             Assert.True(disk.TryTakeCompletion(out var completion) && completion.Error is null);
@@ -135,7 +160,7 @@ public class DataDirectoryTests
     [Fact]
     public void A_damaged_copy_does_no_harm_and_is_repaired()
     {
-        foreach (var name in new[] { "identity", "identity-copy" })
+        foreach (var name in s_files)
         {
             var length = Saved(s_record).Snapshot(name).Length;
             for (var offset = 0; offset < length; offset++)

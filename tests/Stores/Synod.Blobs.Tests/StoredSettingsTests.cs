@@ -55,7 +55,7 @@ public sealed class StoredSettingsTests : IBlobSink
     }
 
     [Fact]
-    public void A_bucket_without_settings_keeps_the_format_of_the_release() => Assert.Equal(1, RecordCodec.Write(
+    public void A_bucket_without_settings_keeps_the_first_format() => Assert.Equal(1, RecordCodec.Write(
         new Bucket("b", 1, Time) { Settings = BucketSettings.None.With("cors", "<c/>").With("cors", null) }).Span[0]);
 
     Task IBlobSink.AddRegisterAsync(ReadOnlyMemory<byte> key, RegisterView state)

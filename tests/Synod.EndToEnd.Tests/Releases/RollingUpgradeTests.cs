@@ -67,7 +67,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData("f150dd30")]
     [InlineData("8ba793e7")]
     [InlineData("132548d3")]
-    public async Task A_member_that_skips_a_release_gets_no_link_and_can_go_back(string commit)
+    public async Task A_member_that_skips_a_release_gets_no_link_until_all_have_this_version(string commit)
     {
         const string Way = "upgrade release by release, with all members on 0.5.0 first";
         var old = Path.Combine(await BuildAsync(commit, "src/Synod.Server"), "synod");
@@ -77,7 +77,6 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             created => Task.Run(() => created.Nodes.ToList().ForEach(node => node.Executable = old)), clients.Flags);
         await clients.WaitUntilServingAsync(cluster.Nodes);
         var early = cluster.Nodes[1];
-        var format = early.Format;
 
         Assert.Equal(0, await early.TerminateAsync());
         early.Executable = await SynodExecutable.PathAsync();
@@ -86,12 +85,15 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await cluster.PutEventuallyAsync("meanwhile", "written", cluster.Nodes[0]);
         Assert.False(await cluster.IsServingAsync(early));
 
-        Assert.Equal(0, await early.TerminateAsync());
-        Assert.Equal(format, early.Format);
-        early.Executable = old;
-        early.Start(clients.FlagsOf(early));
-        await clients.WaitUntilServingAsync([early]);
-        await cluster.PutEventuallyAsync("back", "written", early);
+        Assert.Equal(8, early.Format);
+        foreach (var node in cluster.Nodes.Except([early]))
+        {
+            Assert.Equal(0, await node.TerminateAsync());
+            node.Executable = early.Executable;
+            node.Start(clients.FlagsOf(node));
+        }
+        await clients.WaitUntilServingAsync(cluster.Nodes);
+        await cluster.PutEventuallyAsync("after", "written", early);
         Assert.Equal("written", await cluster.LocalValueAsync(early, "meanwhile"));
     }
 
@@ -230,7 +232,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
                     "all members", await SynodAsync(present, node, "user", "add", "kept", "--zookeeper", "/shop"));
             }
             await ReplaceAsync(old, cluster.Nodes.SkipLast(1));
-            Assert.All(cluster.Nodes, static node => Assert.Equal(7, node.Format));
+            Assert.Equal([8, 8, 7], cluster.Nodes.Select(static node => node.Format));
 
             await ReplaceAsync(present, cluster.Nodes);
             await Task.WhenAll(cluster.Nodes.Select(static node => node.WaitForLastFormatAsync()));

@@ -123,7 +123,7 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
         using var deletion = await _stores.S3Async(cluster.Nodes[2], "DELETE", $"bucket/{Deleted}");
         deletion.EnsureSuccessStatusCode();
         await Task.WhenAll(cluster.Nodes.Append(_learners[0]).Select(static node => node.KillAsync()));
-        Assert.All(cluster.Nodes.Concat(_learners), static node => Assert.InRange(node.Format, 6, 9));
+        Assert.All(cluster.Nodes.Concat(_learners), static node => Assert.InRange(node.Format, 8, 9));
         DirectoryArchive.Pack(cluster.TemporaryDirectory, archive);
         await StopLearnersAsync();
     }

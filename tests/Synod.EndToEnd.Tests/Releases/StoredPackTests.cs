@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 
-/// <summary>Short chunks that arrive together share a file. Such a directory has format 5.</summary>
+/// <summary>Short chunks that arrive together share a file.</summary>
 public sealed class StoredPackTests(ITestOutputHelper output)
 {
     private const int Together = 16;

@@ -170,7 +170,6 @@ public sealed class StoredServerTests(ITestOutputHelper output)
         await RunAsync(
             "restore", PathOf(Backup), "--name", first.Name, "--data-dir", PathOf(Restored),
             "--initial-cluster", $"{first.Name}={first.PeerUrl}");
-        // Only an application can need format 8.
         Assert.Equal(format, first.Format);
         DirectoryArchive.Pack(cluster.TemporaryDirectory, archive);
 

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 
-/// <summary>A directory with web settings of S3 has a format that the release 0.1.0 refuses.</summary>
+/// <summary>Directories with web settings of S3.</summary>
 public sealed class StoredSettingsTests(ITestOutputHelper output)
 {
     private const string Cors = "<CORSConfiguration><CORSRule><AllowedOrigin>*</AllowedOrigin>"

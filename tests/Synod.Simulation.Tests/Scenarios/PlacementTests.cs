@@ -160,32 +160,6 @@ public sealed class PlacementTests
     });
 
     [Fact]
-    [Checklist("46")]
-    public void No_save_has_the_setting_of_three_copies_without_format_6()
-    {
-        const byte VersionOfListWithSetting = 2;
-        var cluster = new PlacedCluster(seed: 1, machines: 3);
-        cluster.World.Machines.ToList().ForEach(static machine => machine.Placement = new PlacementOptions());
-        cluster.World.Run(async () =>
-        {
-            await cluster.FoundAsync();
-            var (turning, member) = (cluster.SetCopiesAsync(ContentCopies.Three), cluster.Members[0]);
-            SortedSet<(bool HasSetting, bool HasFormat6)> saved = [];
-            for (; !turning.IsCompleted; await cluster.World.Routines.DelayAsync(1))
-            {
-                if (member.Process is { IsServing: true, Record: var record })
-                {
-                    saved.Add((record.MemberList.Span is [VersionOfListWithSetting, ..], record.HasHorizons));
-                }
-            }
-            await turning;
-            Assert.Contains((true, true), saved);
-            Assert.DoesNotContain((true, false), saved);
-        });
-        Assert.Empty(cluster.World.Violations);
-    }
-
-    [Fact]
     public void An_instance_with_discovery_prevents_three_copies()
     {
         var cluster = new PlacedCluster(seed: 1, machines: 3);

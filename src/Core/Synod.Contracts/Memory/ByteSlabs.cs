@@ -45,9 +45,6 @@ internal sealed class ByteSlabs
 
     public int Arrays { get; private set; }
 
-    /// <summary>The length of the longest bytes that have ever got a slab of their own.</summary>
-    public int LongestBytes { get; private set; }
-
     /// <summary>The bytes of a reference. They are valid until they are freed.</summary>
     public ReadOnlySpan<byte> this[SlabRef bytes]
     {
@@ -137,7 +134,6 @@ internal sealed class ByteSlabs
     {
         bytes.CopyTo(_data[number]);
         UsedBytes += bytes.Length;
-        LongestBytes = Math.Max(LongestBytes, bytes.Length);
         return SlabRef.Of(number, 0, bytes.Length);
     }
 

@@ -40,7 +40,6 @@ internal sealed class CoreActor
         _host = host;
         if (node.State.Filed is not null)
         {
-            host.UseFormatOf(node.Members);
         }
         _membership = membership;
         _snapshots = snapshots;
@@ -172,7 +171,7 @@ internal sealed class CoreActor
         _feed.Post(now); // After a change of members, because a linearizable read must see the new list.
         _alarms.Report();
         next = Instant.Min(next, _requests.EndTurn(now));
-        more |= _feed.HasWork || _node.Queues.Reads.Count > 0 || _node.Members.AwaitsValueFormat;
+        more |= _feed.HasWork || _node.Queues.Reads.Count > 0;
         return more ? Instant.Min(next, now + BusyTick) : next;
     }
 

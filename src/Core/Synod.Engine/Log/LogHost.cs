@@ -348,9 +348,6 @@ public sealed class LogHost
         _records.EndTurn();
     }
 
-    /// <summary>Lets commands that the release 0.1.0 cannot apply wait for the format of the directory.</summary>
-    internal void UseFormatOf(Membership.MemberBoard board) => _records.Format = board;
-
     /// <summary>Returns, once, the slot up to which a damaged journal must be trimmed; otherwise zero.</summary>
     internal Slot TakeDamagedUpTo()
     {

@@ -1,5 +1,4 @@
 using Synod.Contracts.Messages;
-using Synod.Engine.Membership;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
 using Synod.Storage.Journals;
@@ -12,9 +11,6 @@ namespace Synod.Engine.Log;
 internal sealed class RecordOutbox(
     uint group, Replica replica, ReplicaOutput output, JournalMailboxes journal, LogCounters counters)
 {
-    /// <summary>The release 0.1.0 cannot hold a key or value of this length, and would skip its command.</summary>
-    public const int LongCommandBytesMin = 8 << 20;
-
     /// <summary>The most batches that wait at the journal: enough that it never waits for the core.</summary>
     private const int BatchesAheadMax = 4;
 
@@ -39,9 +35,6 @@ internal sealed class RecordOutbox(
     private ulong _oldestUnsyncedRecord;
     private int _recordsCounted;
     private long _bytesCounted;
-
-    /// <summary>If set, a long command waits until the directory has a format that the release refuses.</summary>
-    public MemberBoard? Format { get; set; }
 
     /// <summary>Every record up to this number is durable.</summary>
     public ulong PersistedUpTo { get; private set; } = output.LastRecord;
@@ -78,10 +71,6 @@ internal sealed class RecordOutbox(
             foreach (var record in output.Records)
             {
                 number++;
-                if (record.Decree.Value.Length >= LongCommandBytesMin)
-                {
-                    Format?.AwaitsValueFormat = true;
-                }
                 RecordCodec.Write(_record, record);
                 var key = record.Kind is StateRecordKind.Accepted or StateRecordKind.Learned ? record.Slot.Number : 0;
                 BatchFor(_record.Length).Add(
@@ -96,10 +85,7 @@ internal sealed class RecordOutbox(
             }
         }
         KeepCarry(trimmedUpTo);
-        if (Format is not { AwaitsValueFormat: true })
-        {
-            PostBatches();
-        }
+        PostBatches();
     }
 
     /// <summary>Ends the turn.</summary>

@@ -11,7 +11,7 @@ namespace Synod.Engine.Membership;
 /// </summary>
 internal sealed class GateExchange(NodeOptions options, MemberBoard board, IPeers peers)
 {
-    private const int Format = DirectoryText.GateFormatVersion;
+    private const int Format = DirectoryText.GateFormat;
 
     private readonly SortedList<NodeId, Peer> _linked = [];
     private Instant _reportAt;

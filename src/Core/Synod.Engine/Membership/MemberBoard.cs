@@ -20,10 +20,7 @@ public sealed class MemberBoard
     private volatile StoreStatus[] _ownStores = [];
     private volatile uint _recentLeader;
     private volatile bool _isStopping;
-    private volatile bool _wantsValueFormat;
     private int _wantedFormat;
-    private volatile bool _awaitsValueFormat;
-    private volatile bool _hasValueFormat;
     private readonly Action _wakeCore;
     private readonly ReleaseGate _gate;
 
@@ -51,36 +48,8 @@ public sealed class MemberBoard
     /// <summary>The gate of the cluster, which is that of group 0.</summary>
     internal ReleaseGate Gate => (Followed ?? this)._gate;
 
-    /// <summary>The apply actor sets it when the state has values in files, or very long ones.</summary>
-    internal bool WantsValueFormat
-    {
-        get => _wantsValueFormat;
-        set => _wantsValueFormat = value;
-    }
-
-    /// <summary>Whether a journal waits for <see cref="HasValueFormat"/>.</summary>
-    internal bool AwaitsValueFormat
-    {
-        get => _awaitsValueFormat && !_hasValueFormat;
-        set => _awaitsValueFormat = value;
-    }
-
-    /// <summary>Whether the identity file durably has the format in which snapshots may name such files.</summary>
-    internal bool HasValueFormat
-    {
-        get => _hasValueFormat;
-        set => _hasValueFormat = value;
-    }
-
     /// <summary>The highest format that <see cref="RequestFormat"/> has got, or 0.</summary>
     internal int WantedFormat => Volatile.Read(ref _wantedFormat);
-
-    /// <summary>Whether the identity file durably has format 7.</summary>
-    internal bool HasPatchFormat
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
 
     /// <summary>In group 0: the stores that this node and its connected peers hold.</summary>
     public StoreCatalogue Catalogue
@@ -247,46 +216,17 @@ public sealed class MemberBoard
         _wakeCore();
     }
 
-    /// <summary>Moves the data directory to format 5, for another store. The node stops if that fails.</summary>
-    /// <returns>Whether the identity file durably has that format. If not, ask again later.</returns>
-    public bool RequireFormat5()
-    {
-        if (!_hasValueFormat && !_awaitsValueFormat)
-        {
-            _awaitsValueFormat = true;
-            _wakeCore();
-        }
-        return _hasValueFormat;
-    }
-
-    /// <summary>Like <see cref="RequireFormat5"/>, but no journal waits, and a failure stops nothing.</summary>
-    public bool RequestFormat5()
-    {
-        if (!_hasValueFormat && !_wantsValueFormat)
-        {
-            _wantsValueFormat = true;
-            _wakeCore();
-        }
-        return _hasValueFormat;
-    }
-
-    /// <summary>Moves the data directory to format 6. No journal waits, and a failure stops nothing.</summary>
-    public void RequestFormat6() => RequestFormat(DirectoryText.HorizonsFormatVersion);
-
-    /// <summary>Moves the data directory to a format from 5 on. No journal waits; a failure stops nothing.</summary>
+    /// <summary>Moves the data directory to at least this format. No journal waits; a failure stops nothing.</summary>
     /// <exception cref="ArgumentOutOfRangeException">There is no such format.</exception>
     public void RequestFormat(int format)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(format, DirectoryText.ValuesFormatVersion);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(format, DirectoryText.LastFormatVersion);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(format, DirectoryText.GateFormat);
         for (var wanted = WantedFormat; wanted < format; wanted = WantedFormat)
         {
             Interlocked.CompareExchange(ref _wantedFormat, format, wanted);
             _wakeCore();
         }
     }
-
-    internal void RequestFormat7() => RequestFormat(DirectoryText.PatchesFormatVersion);
 
     /// <summary>In group 0: sets the other stores that this node holds. One thread at a time may call it.</summary>
     public void Report(IReadOnlyList<StoreStatus> stores)

@@ -11,7 +11,7 @@ public static class MemberListCodec
 {
     private const byte Version = 1;
 
-    /// <summary>Only a list with <see cref="MemberList.ContentCopies"/> has it, so 0.2.0 reads all others.</summary>
+    /// <summary>Only a list with <see cref="MemberList.ContentCopies"/> has it. It begins with format 6.</summary>
     private const byte PlacingVersion = 2;
 
     /// <summary>Encodes a list.</summary>

@@ -35,7 +35,6 @@ internal sealed class OwnMembership
         _founders = FoundersOf(node.Options, Record);
         _isEmpty = node.State.AppliedUpTo == Slot.Zero;
         IsActive = Record.Active;
-        node.Members.HasValueFormat = Record.HasValueFiles;
         BeginBootstrap();
         if (MemberListCodec.Read(Record.MemberList) is { } stored)
         {
@@ -51,8 +50,8 @@ internal sealed class OwnMembership
     /// <summary>The number of the configuration that admitted the directory.</summary>
     public uint Incarnation => Record.Incarnation;
 
-    /// <summary>The <see cref="DirectoryRecord.DataFormat"/> that is durable.</summary>
-    public int DataFormat => Record.DataFormat;
+    /// <summary>The <see cref="DirectoryRecord.Format"/> that is durable.</summary>
+    public int DataFormat => Record.Format;
 
     /// <summary>Why the node must stop, or null.</summary>
     public string? Fault => _fault ?? _bootstrap?.Fault;
@@ -73,11 +72,7 @@ internal sealed class OwnMembership
 
     private MemberList? List => _node.Members.List;
 
-    private bool NeedsLaterFormat => IsActive
-        && ((_node.Members.AwaitsValueFormat && !Record.HasValueFiles) || (WantsLaterFormat && _formatRetryAt is null));
-
-    private bool WantsLaterFormat => _node.Members.WantedFormat > Record.DataFormat
-        || (_node.Members.WantsValueFormat && !Record.HasValueFiles);
+    private bool NeedsLaterFormat => IsActive && _node.Members.WantedFormat > Record.Format && _formatRetryAt is null;
 
     /// <summary>The configuration of slot 0, as far as the directory and the settings tell.</summary>
     public static Configuration FirstOf(NodeOptions options, DirectoryRecord record)
@@ -148,31 +143,22 @@ internal sealed class OwnMembership
         if (_unsaved is not null && _directory.Fault is null)
         {
             _unsaved = null;
-            // 0.2.0 would take a list with placement for damage.
-            _directory.BeginSave(list.ContentCopies == 0
-                ? RecordWith(list)
-                : RecordWith(list) with { HasValueFiles = true, HasHorizons = true });
+            _directory.BeginSave(RecordWith(list));
             if (!_directory.Turn())
             {
                 return;
             }
         }
         RaiseFormat(now);
-
-        _node.Members.HasValueFormat = Record.HasValueFiles;
-        _node.Members.HasPatchFormat = Record.DataFormat >= DirectoryText.PatchesFormatVersion;
         if (!IsActive && Record.Active)
         {
             Activate(list);
         }
         // An active node does not need the saved list, because its log has it too. So a full disk does not stop it.
-        _fault ??= Exclusion(list) ?? (IsActive && !_node.Members.AwaitsValueFormat ? null : _directory.Fault);
+        _fault ??= Exclusion(list) ?? (IsActive ? null : _directory.Fault);
     }
 
-    /// <summary>
-    /// A format for which no journal waits is tried again after a full disk. Otherwise an ordinary write of a client
-    /// could end all saves until a restart.
-    /// </summary>
+    /// <summary>After a full disk, it is tried again. A failed save would end all saves until a restart.</summary>
     private void RaiseFormat(Instant now)
     {
         if (_directory.TakePostponement())
@@ -185,9 +171,7 @@ internal sealed class OwnMembership
         }
         if (NeedsLaterFormat && _directory.Fault is null)
         {
-            _directory.BeginSave(
-                Record.WithFormat(Math.Max(_node.Members.WantedFormat, DirectoryText.ValuesFormatVersion)),
-                canWait: !_node.Members.AwaitsValueFormat);
+            _directory.BeginSave(Record.WithFormat(_node.Members.WantedFormat), canWait: true);
             _directory.Turn();
         }
     }

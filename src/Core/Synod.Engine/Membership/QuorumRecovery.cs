@@ -56,7 +56,7 @@ public static class QuorumRecovery
         {
             Changed = state.Configuration,
         };
-        new StateCursor(state, header, isWhole: true, node.Membership.HasValueFormat)
+        new StateCursor(state, header, isWhole: true, isLocal: true)
             .WriteAll(new SnapshotOptions().SliceBytes, write);
     }
 

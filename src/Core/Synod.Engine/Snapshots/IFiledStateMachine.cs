@@ -24,9 +24,6 @@ internal interface IFiledStateMachine : IStateMachine
     /// <summary>Whether a value of this state is in a file.</summary>
     bool HasFiledValues { get; }
 
-    /// <summary>Whether the state has such values, or some that are too long for the release 0.1.0.</summary>
-    bool NeedsValueFormat { get; }
-
     /// <summary>The bytes that have moved to files since the last snapshot. A start repeats that.</summary>
     long BytesFiledSinceSnapshot { get; }
 

@@ -10,7 +10,7 @@ namespace Synod.Engine.Snapshots;
 /// <summary>
 /// The format of a snapshot that names values. <see cref="SnapshotChunkKind.ValueFiles"/> follows the header, slices
 /// are <see cref="SnapshotChunkKind.LocalState"/>, and the end has <see cref="SnapshotFile.OmittedBytes"/> as a third
-/// number. With the values put back, each slice is one that the release 0.1.0 reads.
+/// number. With the values put back, each slice is an ordinary one.
 /// </summary>
 internal static class LocalSnapshot
 {

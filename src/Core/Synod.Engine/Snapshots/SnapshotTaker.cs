@@ -48,7 +48,7 @@ internal sealed class SnapshotTaker(
     private long _bytesSince = bytesSinceNewest;
     private Instant _releaseAt = Instant.Never;
 
-    /// <summary>Whether the last snapshot contains all its values, as those of peers and of the release do.</summary>
+    /// <summary>Whether the last snapshot contains all its values, as those of peers and of format 4 do.</summary>
     private bool _isLastWhole = newest is { Bytes: > 0, OmittedBytes: null };
 
     /// <summary>Whether a kept snapshot contains many values that are now in files too.</summary>
@@ -105,7 +105,7 @@ internal sealed class SnapshotTaker(
         }
         _keepsValuesTwice =
             _isLastWhole && state.Filed is { } filed && filed.BytesFiledSinceSnapshot >= filed.SnapshotAfterBytes;
-        var cursor = state.OpenCursor(options.ClusterId, state.Configuration!, isWhole, board.Members.HasValueFormat);
+        var cursor = state.OpenCursor(options.ClusterId, state.Configuration!, isWhole, isLocal: true);
         var retention = cursor.ValueFiles.Any() ? state.Filed!.Files!.Retention : null;
         retention?.Begin(cursor.Slot, cursor.ValueFiles);
         state.Filed?.Files?.NamedDamage.Update(); // The core can offer the snapshot as soon as it is durable.
@@ -157,7 +157,7 @@ internal sealed class SnapshotTaker(
         if (!running.TryRead(options.Snapshots.SliceBytes))
         {
             End(running, isDurable: false);
-            board.IsOwnWanted |= board.Members.HasValueFormat; // The next one only names the damaged value.
+            board.IsOwnWanted = true; // The next one only names the damaged value.
             return Instant.Never;
         }
         _wasTried |= running.HasPassedTrial;
@@ -171,13 +171,7 @@ internal sealed class SnapshotTaker(
     /// <summary>Whether a snapshot would shorten the next start, or let files be deleted.</summary>
     private bool IsWantedForValues(Instant now, ReplicatedState state)
     {
-        if (state.Filed is not { Files: { } values } filed)
-        {
-            return false;
-        }
-
-        board.Members.WantsValueFormat |= filed.NeedsValueFormat;
-        if (!board.Members.HasValueFormat || IsTaking)
+        if (state.Filed is not { Files: { } values } filed || IsTaking)
         {
             return false;
         }

@@ -175,7 +175,7 @@ internal sealed class StateCursor
         _scratch.Clear();
     }
 
-    /// <summary>Splits only what exceeds a chunk, because earlier releases cannot read parts.</summary>
+    /// <summary>Splits only what exceeds a chunk.</summary>
     private byte[] SealStart(SnapshotChunkKind kind, ReadOnlyMemory<byte> payload)
     {
         if (payload.Length <= (_rest is null ? SnapshotChunk.PayloadBytesMax : PartBytes))

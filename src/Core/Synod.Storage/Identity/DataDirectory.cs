@@ -52,8 +52,7 @@ public sealed class DataDirectory
         }
         foreach (var copy in found)
         {
-            if (copy is { Verdict: DirectoryText.Verdict.Intact or DirectoryText.Verdict.FirstFormat }
-                && (Record is null || copy.Value.Serial > _serial))
+            if (copy is { Record: not null } && (Record is null || copy.Value.Serial > _serial))
             {
                 Record = copy.Value.Record;
                 _serial = copy.Value.Serial;
@@ -194,7 +193,7 @@ public sealed class DataDirectory
 
     /// <summary>
     /// Saves the identity again if it <see cref="NeedsRepair"/>. On a full disk, the repair of an established member
-    /// is left to a later start.
+    /// is left to a later start, unless a copy has an earlier format.
     /// </summary>
     /// <inheritdoc cref="Save"/>
     public void Repair(Action wait)
@@ -301,9 +300,7 @@ public sealed class DataDirectory
                 (found[i], failure) = ((DirectoryText.Verdict.Damaged, null, 0), e);
             }
         }
-        return failure is null || found.Any(static copy => copy is { Verdict: DirectoryText.Verdict.Intact })
-            ? found
-            : throw failure;
+        return failure is null || found.Any(static copy => copy is { Record: not null }) ? found : throw failure;
     }
 
     private static (DirectoryText.Verdict Verdict, DirectoryRecord? Record, ulong Serial)? Read(IDisk disk, string name)

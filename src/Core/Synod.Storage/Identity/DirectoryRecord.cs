@@ -31,34 +31,13 @@ public sealed record DirectoryRecord(
     /// <summary>The newest member list that the node knows, encoded; empty if the members have never changed.</summary>
     public ReadOnlyMemory<byte> MemberList { get; init; }
 
-    /// <summary>
-    /// Whether snapshots may name files of values, commands may exceed 8 MiB, registers may have intents, and S3 may
-    /// have web settings and packs: format 5.
-    /// </summary>
-    public bool HasValueFiles { get; init; }
-
-    /// <summary>Whether the registers may have horizons: format 6. It includes format 5.</summary>
-    public bool HasHorizons { get; init; }
-
-    /// <summary>The format that the data needs, from 5 on; otherwise 0. A format includes all earlier ones.</summary>
-    internal int DataFormat => FormatAfterHorizons
-        ?? (HasHorizons ? DirectoryText.HorizonsFormatVersion : HasValueFiles ? DirectoryText.ValuesFormatVersion : 0);
-
-    private int? FormatAfterHorizons { get; init; }
+    /// <summary>The format of the data directory. A format includes all earlier ones.</summary>
+    internal int Format { get; private init; } = DirectoryText.BaseFormat;
 
     /// <summary>The record of a new directory.</summary>
     public static DirectoryRecord Fresh(DataIdentity identity, ulong clusterId, NodeId node, string name) =>
         new(identity, clusterId, node, name, false, false, []);
 
-    /// <summary>This record with at least that <see cref="DataFormat"/>.</summary>
-    internal DirectoryRecord WithFormat(int format)
-    {
-        var highest = Math.Max(format, DataFormat);
-        return this with
-        {
-            HasValueFiles = highest >= DirectoryText.ValuesFormatVersion,
-            HasHorizons = highest >= DirectoryText.HorizonsFormatVersion,
-            FormatAfterHorizons = highest > DirectoryText.HorizonsFormatVersion ? highest : null,
-        };
-    }
+    /// <summary>This record with at least that <see cref="Format"/>.</summary>
+    internal DirectoryRecord WithFormat(int format) => this with { Format = Math.Max(format, Format) };
 }

@@ -9,62 +9,31 @@ namespace Synod.Storage.Identity;
 internal static class DirectoryText
 {
     /// <summary>
-    /// The format version of the whole data directory. Format 2 was never released, and is not read. Its records look
-    /// like those of format 1, but contain different decrees.
+    /// The format of every directory before the gate opens. It includes the formats 1 and 3 to 7. To raise one of
+    /// those, only this file is rewritten, because each journal record and each snapshot contains its own format.
     /// </summary>
-    internal const int FormatVersion = 3;
+    internal const int BaseFormat = 8;
 
-    /// <summary>
-    /// The format from the first change of members on. It has two more lines. Older builds refuse it, because they
-    /// would vote with the first members.
-    /// </summary>
-    internal const int MembershipFormatVersion = 4;
-
-    /// <summary>
-    /// The format from the first file of values on. It has the lines of format 4. The release 0.1.0 refuses it, and
-    /// would otherwise take its snapshots for damaged.
-    /// </summary>
-    internal const int ValuesFormatVersion = 5;
-
-    /// <summary>
-    /// The format from the first horizon of registers on. It has the lines of format 4. The release 0.2.0 refuses it.
-    /// </summary>
-    internal const int HorizonsFormatVersion = 6;
-
-    /// <summary>
-    /// The format from the first patch of a register on. It has the lines of format 4. The release 0.3.0 refuses it.
-    /// </summary>
-    internal const int PatchesFormatVersion = 7;
-
-    /// <summary>
-    /// The format from the first index on an inner property of a typed row on. It has the lines of format 4. The
-    /// release 0.4.0 refuses it.
-    /// </summary>
-    internal const int InnerIndexFormatVersion = 8;
-
-    /// <summary>
-    /// The format of a cluster whose members have all left the release 0.5.0, which refuses it. It has the lines of
-    /// format 4.
-    /// </summary>
-    internal const int GateFormatVersion = 9;
-
-    internal const int LastFormatVersion = GateFormatVersion;
-
-    /// <summary>
-    /// The format of the first build, which is still read. To upgrade a directory, only the identity file is rewritten,
-    /// because each journal record and each snapshot contains its own format.
-    /// </summary>
-    internal const int FirstFormatVersion = 1;
+    /// <summary>The format of a cluster whose members have all left the release 0.5.0, which refuses it.</summary>
+    internal const int GateFormat = 9;
 
     internal const int NameCharactersMax = 256;
 
     private const string Title = "synod data directory";
     private const int LinesBeforeMembers = 7;
 
+    /// <summary>It is not read. Its records look like those of format 1, but contain different decrees.</summary>
+    private const int UnreleasedFormat = 2;
+
+    /// <summary>From this format on, the text ends with the incarnation and the member list.</summary>
+    private const int MembershipFormat = 4;
+
     internal enum Verdict
     {
         Intact,
-        FirstFormat,
+
+        /// <summary>Intact, but below <see cref="BaseFormat"/>.</summary>
+        EarlierFormat,
         Damaged,
         OtherFormat,
     }
@@ -73,9 +42,7 @@ internal static class DirectoryText
     {
         Check.That(record.Name.Length <= NameCharactersMax && !record.Name.Any(char.IsControl));
         var text = new StringBuilder();
-        var hasChanged = record.Incarnation != Configuration.FirstIncarnation || !record.MemberList.IsEmpty;
-        var format = Math.Max(record.DataFormat, hasChanged ? MembershipFormatVersion : FormatVersion);
-        Line(text, $"{Title}, format {format}");
+        Line(text, $"{Title}, format {record.Format}");
         Line(text, $"serial {serial}");
         Line(text, $"identity {record.Identity}");
         Line(text, $"cluster {record.ClusterId:x16}");
@@ -86,11 +53,8 @@ internal static class DirectoryText
         {
             Line(text, $"member {member.Node.Number} {member.Identity}");
         }
-        if (format >= MembershipFormatVersion)
-        {
-            Line(text, $"incarnation {record.Incarnation}");
-            Line(text, $"list {Convert.ToBase64String(record.MemberList.Span)}");
-        }
+        Line(text, $"incarnation {record.Incarnation}");
+        Line(text, $"list {Convert.ToBase64String(record.MemberList.Span)}");
         var body = text.ToString();
         return Encoding.UTF8.GetBytes($"{body}checksum {ChecksumOf(body)}\n");
     }
@@ -106,27 +70,30 @@ internal static class DirectoryText
             return Verdict.Damaged;
         }
         var lines = text[..last].Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        var format = Enumerable.Range(FirstFormatVersion, LastFormatVersion)
+        var format = Enumerable.Range(1, GateFormat)
             .FirstOrDefault(known => lines.FirstOrDefault() == $"{Title}, format {known}");
-        var hasChanged = format >= MembershipFormatVersion && lines.Length > 2;
-        if (!hasChanged && format is not (FirstFormatVersion or FormatVersion))
+        if (format is 0 or UnreleasedFormat)
         {
             return Verdict.OtherFormat;
         }
         try
         {
-            record = !hasChanged ? Parse(lines, out serial) : Parse(lines[..^2], out serial).WithFormat(format) with
-            {
-                Incarnation = uint.Parse(After(lines[^2], "incarnation "), CultureInfo.InvariantCulture),
-                MemberList = Convert.FromBase64String(After(lines[^1], "list ")),
-            };
-            return format == FirstFormatVersion ? Verdict.FirstFormat : Verdict.Intact;
+            record = format < MembershipFormat ? Parse(lines, out serial) : ParseWithList(lines, out serial);
+            record = record.WithFormat(format);
+            return format < BaseFormat ? Verdict.EarlierFormat : Verdict.Intact;
         }
         catch (FormatException)
         {
             return Verdict.Damaged;
         }
     }
+
+    private static DirectoryRecord ParseWithList(string[] lines, out ulong serial) =>
+        Parse([.. lines.SkipLast(2)], out serial) with
+        {
+            Incarnation = uint.Parse(After(lines[^2], "incarnation "), CultureInfo.InvariantCulture),
+            MemberList = Convert.FromBase64String(After(lines[^1], "list ")),
+        };
 
     private static DirectoryRecord Parse(string[] lines, out ulong serial)
     {

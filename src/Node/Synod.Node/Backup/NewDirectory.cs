@@ -120,7 +120,7 @@ internal sealed class NewDirectory
         }
     }
 
-    /// <summary>Also while it waits for its epoch, because the release 0.3.0 would start without one.</summary>
+    /// <summary>Also while it waits for its epoch.</summary>
     public static bool IsUnfinished(IFileSystem files, string path) =>
         files.FileExists(Path.Combine(path, UnfinishedName));
 
@@ -131,8 +131,6 @@ internal sealed class NewDirectory
     }
 
     public IDataFiles OpenBelow(string name) => Machine.Files.Lock(Path.Combine(Files.Path, name));
-
-    public void RequireFormat5() => RequireFormat(DirectoryText.ValuesFormatVersion);
 
     public void RequireFormat(int format) => Record = Record.WithFormat(format);
 

@@ -10,8 +10,8 @@ internal static class RecordCodec
 {
     private const byte Format = 1;
 
-    /// <summary>Only a payload with settings or grants has it, so the release 0.1.0 reads all others.</summary>
-    public const byte SettingsFormat = 2;
+    /// <summary>Only a payload with settings or grants has it. It begins with data format 5.</summary>
+    private const byte SettingsFormat = 2;
 
     private delegate T ItemReader<T>(ref ByteReader r);
 

@@ -79,9 +79,7 @@ public sealed class RestorableState
     }
 
     /// <summary>Lets a state that lacks its values read them into the files of the new directory.</summary>
-    /// <returns>Whether the snapshot of <see cref="Restore"/> needs data format 5.</returns>
-    internal bool ReadValues(ValueFiles files, ValueOptions options) =>
-        (_store ??= _readAgain!((files, options))).NeedsValueFormat;
+    internal void ReadValues(ValueFiles files, ValueOptions options) => _store ??= _readAgain!((files, options));
 
     private struct Ignored : IKeyValueSink
     {

@@ -20,7 +20,7 @@ internal readonly record struct ContentHead(
     /// <summary>The bit for a time to live in the first byte.</summary>
     public const byte ExpiryFlag = 2;
 
-    /// <summary>The bit for an intent or commit records in the first byte. Version 0.1.0 refuses it.</summary>
+    /// <summary>The bit for an intent or commit records in the first byte.</summary>
     public const byte TransactionFlag = 4;
 
     /// <summary>The bit for the date of a time to live in the first byte. It needs data format 9.</summary>

@@ -331,10 +331,6 @@ internal sealed class RegisterAcceptor(
             // Each change of members writes all tombstones again. If that prolonged their wait, none might be removed.
             var keepsWait = head.IsTombstone && value.SequenceEqual(register.Value) && Tombstones.Contains(key, hash);
             var holdsBase = patch is not null && PatchRule.Fits(state.AcceptedBallot, patch.Value);
-            if (holdsBase)
-            {
-                records.Patches.Observe(register.Value, value);
-            }
             table.Set(key, next);
             records.Add(key, hash, next, holdsBase ? patch : null);
             if (Transactions is { HasBlocked: true })

@@ -61,10 +61,6 @@ internal sealed class RegisterCore(
         }
         next = Instant.Min(next, Instant.Min(recordDue, storage.Turn(now)));
         next = Instant.Min(next, requests.FailBlocked(now));
-        if (storage.Records.Patches.TakeFormatRequest())
-        {
-            environment.RequestPatchFormat();
-        }
         Volatile.Write(ref _bytesMaxOfCluster, membership.Context?.Memory.BytesMax ?? bytesMax);
         Volatile.Write(ref _countedBytes, acceptor.Bytes);
         return more ? now : next;

@@ -27,9 +27,6 @@ internal sealed class Horizons(RecordOutbox records)
     /// </summary>
     public long Rises { get; private set; }
 
-    /// <summary>See <see cref="RegisterEnvironment.AllowsHorizons"/>.</summary>
-    public Func<bool> AreAllowed { get; set; } = static () => false;
-
     /// <summary>The horizon that the next pass of catching up establishes; 0 for none.</summary>
     public ulong Wanted => _wanted > records.Horizons.Own ? _wanted : 0;
 

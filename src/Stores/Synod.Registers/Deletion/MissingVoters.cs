@@ -46,7 +46,7 @@ internal sealed class MissingVoters(RegisterContext context)
     public void Turn()
     {
         AreSkipped = context.IsMember && !context.IsChanging && context.Options.CatchUpEvery is not null
-            && NeedsSpace && IsAnyMissing() && context.Horizons.AreAllowed();
+            && NeedsSpace && IsAnyMissing();
         if (!AreSkipped)
         {
             _nextHorizon = 0;

@@ -33,6 +33,9 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     private RegisterCarry _carry = carry;
     private RegisterCarry _carried = carry;
 
+    /// <summary>The bytes of all values that were recorded as patches since the start.</summary>
+    private long _patchedBytes;
+
     /// <summary>Every record up to this number is durable.</summary>
     public ulong PersistedUpTo { get; private set; } = lastRecord;
 
@@ -45,20 +48,11 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <summary>The bytes of all complete records since the start.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether values are recorded as patches, and what that has saved.</summary>
-    public PatchRecords Patches { get; } = new();
-
     /// <summary>The work to replay all records since the start, in bytes of ordinary records.</summary>
-    public long ReplayBytes => Bytes + (Patches.ValueBytes / StateRecordCodec.CopiedPerReplayedByte);
+    public long ReplayBytes => Bytes + (_patchedBytes / StateRecordCodec.CopiedPerReplayedByte);
 
     /// <summary>The number of the configuration in force.</summary>
     public ulong Configuration { get; set; }
-
-    /// <summary>See <see cref="RegisterEnvironment.Gate"/>.</summary>
-    public IStorageGate? Gate { get; set; }
-
-    /// <summary>Whether a record since the start had an intent or a commit record.</summary>
-    public bool HadTransactions { get; private set; }
 
     /// <summary>Whether there is room for more records.</summary>
     public bool HasRoom => _unposted.Count <= UnpostedBatchesMax;
@@ -80,10 +74,9 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
     /// <returns>The number of the record.</returns>
     public ulong Add(ulong hash, in RegisterView register, Patch? patch = null)
     {
-        Gate?.Inspect(Contents.ContentHead.PayloadOf(register.Value));
-        HadTransactions |= Contents.ContentHead.HasTransactions(register.Value);
-        if (patch is { } difference && Patches.TryAdd(register.Value.Length))
+        if (patch is { } difference)
         {
+            _patchedBytes += register.Value.Length;
             MakeRoom(register.Key.Length + difference.Pieces.Length);
             StateRecordCodec.WritePatched(_record, register, difference);
         }
@@ -186,7 +179,7 @@ internal sealed class RecordOutbox(JournalMailboxes journal, int recordBytesMax,
         Close();
         KeepCarry();
         var posted = 0;
-        while (posted < _unposted.Count && journal.Batches.Count < BatchesAheadMax && Gate is not { IsClosed: true }
+        while (posted < _unposted.Count && journal.Batches.Count < BatchesAheadMax
             && journal.Batches.TryPost(_unposted[posted]))
         {
             posted++;

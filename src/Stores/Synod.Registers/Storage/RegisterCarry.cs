@@ -23,7 +23,7 @@ internal readonly record struct RegisterCarry(
     /// </summary>
     private const byte Version = 4;
 
-    /// <summary>The version with horizons. The release 0.2.0 must refuse it, or deleted values return.</summary>
+    /// <summary>The version with horizons. It begins with data format 6.</summary>
     private const byte HorizonVersion = 5;
 
     public void Write(ByteWriter writer)

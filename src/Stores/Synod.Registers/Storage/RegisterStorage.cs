@@ -109,16 +109,6 @@ internal sealed class RegisterStorage
             _recovery.BytesReplayed + (Table.ResolvedBytes / StateRecordCodec.CopiedPerReplayedByte));
     }
 
-    /// <summary>Shows the recovered payloads and all later ones to a gate.</summary>
-    public void UseGate(IStorageGate? gate)
-    {
-        Records.Gate = gate;
-        for (var at = Table.Seek([], inclusive: true); gate is not null && at.Leaf != 0; at = Table.Next(at))
-        {
-            gate.Inspect(Contents.ContentHead.PayloadOf(Table.View(at).Value));
-        }
-    }
-
     /// <summary>Takes the next event of the journal, and informs the records and the checkpoint about it.</summary>
     public bool TryTakeEvent(Instant now, out JournalEvent e)
     {

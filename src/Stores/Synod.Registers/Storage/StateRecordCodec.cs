@@ -30,15 +30,12 @@ internal static class StateRecordCodec
     /// </summary>
     private const byte Mark = 8;
 
-    /// <summary>
-    /// A state whose value has an intent or commit records. Version 0.1.0 must refuse it at its start.
-    /// </summary>
+    /// <summary>A state whose value has an intent or commit records.</summary>
     public const byte StateInTransaction = 9;
 
-    /// <summary>Version 0.2.0 must refuse it at its start.</summary>
     public const byte Horizons = 10;
 
-    /// <summary>A state whose value is a patch of the one before it. It needs data format 7.</summary>
+    /// <summary>A state whose value is a patch of the one before it.</summary>
     public const byte PatchedState = 11;
 
     /// <summary>The replay of a patch copies its value. So many bytes take as long as a byte of the journal.</summary>

@@ -9,7 +9,7 @@ public sealed class DataFormatTests
     {
         _node.Begin();
         _node.IdentityDisk.IsFull = true;
-        _node.Node.Membership.RequestFormat7();
+        _node.Node.Membership.RequestFormat(9);
         _node.Turn();
     }
 
@@ -18,21 +18,9 @@ public sealed class DataFormatTests
     {
         _node.IdentityDisk.IsFull = false;
         _node.Turn();
-        Assert.False(_node.Node.Membership.HasPatchFormat);
+        Assert.Equal(8, _node.Directory.Record!.Format);
 
-        _node.RunUntil("the format is durable", () => _node.Node.Membership.HasPatchFormat);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_format_that_a_journal_needs_stops_the_node_only_if_the_disk_is_still_full(bool isFull)
-    {
-        _node.IdentityDisk.IsFull = isFull;
-        _node.Node.Membership.RequireFormat5();
-        _node.Turn();
-
-        Assert.Equal(isFull, _node.Observer.Faults.Count > 0);
-        Assert.Equal(!isFull, _node.Node.Membership.HasValueFormat);
+        _node.RunUntil("the format is durable", () => _node.Directory.Record!.Format == 9);
+        Assert.Empty(_node.Observer.Faults);
     }
 }

@@ -96,44 +96,16 @@ public sealed class ValueFileTests
     }
 
     [Fact]
-    public void A_small_store_gets_no_files_and_keeps_the_format_of_the_release()
+    public void A_small_store_gets_no_files()
     {
         var node = new FiledNode();
         node.Fill(0, (MemoryBytes / ValueBytes) - 1);
         node.Idle(3);
         Assert.Empty(node.Files);
-        Assert.False(node.Life.Directory.Record!.HasValueFiles);
 
         node.Fill(100, 5);
         node.Idle(1);
-        Assert.True(node.Life.Directory.Record!.HasValueFiles);
-    }
-
-    /// <summary>The release would skip such a command, and go on with other revisions.</summary>
-    [Fact]
-    public void The_journal_gets_a_command_that_the_release_cannot_apply_only_in_a_format_that_it_refuses()
-    {
-        var node = new WholeNode(
-            static o => o with { Replica = o.Replica with { CommandBytesMax = 10 << 20 } }, hasValueFiles: true);
-        node.Begin();
-        var (put, name) = (WholeNode.PutOf(9 << 20, "the long one"), "the long one"u8.ToArray());
-        node.Node.Submit(put);
-
-        node.RunUntil("the put ends", () =>
-        {
-            Assert.True(node.Directory.Record!.HasValueFiles || !node.JournalDisk.List().Any(HasCommand));
-            return put.Ended.Count == 1;
-        });
-
-        Assert.Null(put.Ended.Failure);
-        Assert.Contains(node.JournalDisk.List(), HasCommand);
-
-        bool HasCommand(string file)
-        {
-            var start = new byte[1 << 20];
-            node.JournalDisk.Read(file, 0, start);
-            return start.AsSpan().IndexOf(name) >= 0;
-        }
+        Assert.NotEmpty(node.Files);
     }
 
     [Fact]
@@ -226,21 +198,6 @@ public sealed class ValueFileTests
                 node.Store.KeyOf(versions[key], false).CopyValue(at, copies[key].AsSpan(at, Piece), ref sums[key]);
             }
         }
-    }
-
-    [Fact]
-    public void A_restored_or_received_value_that_the_release_cannot_hold_needs_the_new_format()
-    {
-        var (store, command) = (new OrderedStore(), WholeNode.PutOf(8 << 20).Command);
-        Assert.False(store.NeedsValueFormat);
-        store.Apply(new Slot(1), command.Span, wantOutcome: false);
-        var header = new SnapshotHeader(1, 0, 1, [new NodeId(1)], new Slot(1), store.EffectSum);
-        var installer = new StateInstaller(new OrderedStore());
-
-        new StateCursor(header, new SessionTable(), StateCursor.Open(store, isLocal: false), 2)
-            .WriteAll(1000, (piece, _) => installer.Take(piece.Span));
-
-        Assert.True(((OrderedStore)installer.Machine!).NeedsValueFormat);
     }
 
     [Fact]

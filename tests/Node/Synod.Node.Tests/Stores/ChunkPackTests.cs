@@ -17,7 +17,6 @@ public sealed class ChunkPackTests : IDisposable
     private readonly ManualResetEventSlim _mayWrite = new(true);
     private ChunkFiles _disk;
     private long _metadataBytes;
-    private bool _allowsPacks = true;
     private int _lastSeed;
 
     public ChunkPackTests() => _disk = Open();
@@ -99,17 +98,6 @@ public sealed class ChunkPackTests : IDisposable
         await KeepTogetherAsync(chunks);
         Reopen();
         Assert.Equal(packs, Packs.Length);
-        await AssertStoredAsync(chunks);
-    }
-
-    [Fact]
-    [Checklist("46")]
-    public async Task No_pack_is_written_before_the_format_allows_it()
-    {
-        _allowsPacks = false;
-        var chunks = NewChunks(5);
-        await KeepTogetherAsync(chunks);
-        Assert.Empty(Packs);
         await AssertStoredAsync(chunks);
     }
 
@@ -319,7 +307,7 @@ public sealed class ChunkPackTests : IDisposable
         _isWriting.Set();
         _mayWrite.Wait();
         return _metadataBytes;
-    }, NullLogger.Instance, static (_, e) => throw e, () => _allowsPacks);
+    }, NullLogger.Instance, static (_, e) => throw e, writesPacks: true);
 
     private void Reopen()
     {

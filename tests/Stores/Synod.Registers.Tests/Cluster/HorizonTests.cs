@@ -114,20 +114,16 @@ public sealed class HorizonTests
         }, stepsMax: 20);
     }
 
-    [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 10)]
-    public void Tombstones_wait_without_horizons_and_while_there_is_space(bool allowsHorizons, int waitingMax)
+    [Fact]
+    public void Tombstones_wait_while_there_is_space()
     {
-        _cluster = new TestCluster(3, Options with { WaitingTombstonesMax = waitingMax });
-        _cluster.AllowsHorizons = allowsHorizons;
+        _cluster = new TestCluster(3, Options with { WaitingTombstonesMax = 10 });
         _cluster.Kill(3);
         _cluster.Change(1, "key", "set a");
         _cluster.Change(1, "key", "delete");
         _cluster.Pass(1000);
         Assert.Equal((1, false), (_cluster[1].Count, _cluster[1].HasStoredHorizons));
 
-        _cluster.AllowsHorizons = true;
         _cluster[1].BytesMax = _cluster[1].CountedBytes * 2;
         _cluster.Run(() => _cluster[1].Count == 0, stepsMax: 1000);
     }
@@ -276,12 +272,14 @@ public sealed class HorizonTests
     [Fact]
     public void A_deleted_value_stays_dead_when_the_members_with_a_horizon_are_replaced()
     {
+        // The new members get no horizon of their own.
+        _cluster.OwnOptions[4] = Options with { WaitingTombstonesMax = int.MaxValue };
+        _cluster.OwnOptions[5] = _cluster.OwnOptions[4];
         _cluster.Change(3, "key", "set old");
         _cluster.Pass(5);
         _cluster.Kill(3);
         _cluster.Change(1, "key", "delete");
         _cluster.Run(() => _cluster[1].Count + _cluster[2].Count == 0);
-        _cluster.AllowsHorizons = false; // The new members get none of their own.
         _cluster.Pass(100);
         ChangeWithout3(1, 2, 3, 4, 5);
         ChangeWithout3(3, 4, 5);

@@ -85,7 +85,6 @@ public sealed class LoneHorizonTests
         AssertOneDeletionAtMost(between, _cluster.Read(3, Key), delete);
     }
 
-    /// <summary>A horizon moves the directory to a format that the release 0.2.0 refuses.</summary>
     [Fact]
     public void One_lost_question_gives_a_healthy_cluster_no_horizon()
     {

@@ -54,8 +54,6 @@ internal sealed class TestCluster
 
     public bool AllowsTransactions { get; set; } = true;
 
-    public bool AllowsHorizons { get; set; } = true;
-
     public Configuration Configuration { get; private set; }
 
     /// <summary>The configuration before the last change of members, or null.</summary>
@@ -65,9 +63,6 @@ internal sealed class TestCluster
 
     /// <summary>Nodes that get other options at their next start.</summary>
     public Dictionary<int, RegisterOptions> OwnOptions { get; } = [];
-
-    /// <summary>Nodes that have asked for data format 7.</summary>
-    public SortedSet<int> PatchFormats { get; } = [];
 
     /// <summary>Nodes whose journals do nothing.</summary>
     public SortedSet<int> StalledDisks { get; } = [];
@@ -89,9 +84,6 @@ internal sealed class TestCluster
             self, Journal, Network.Connect(self), ++_lives, static () => { }, static () => { })
         {
             AllowsTransactions = () => AllowsTransactions,
-            AllowsHorizons = () => AllowsHorizons,
-            HasPatchFormat = () => PatchFormats.Contains(number),
-            RequestPatchFormat = () => PatchFormats.Add(number),
             Clock = () => ClockOf(number),
             Dates = _dates?.Invoke(number),
             HasClockStopped = () => _noticedStops.Remove(number),

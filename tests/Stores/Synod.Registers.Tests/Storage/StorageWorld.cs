@@ -79,7 +79,6 @@ internal sealed class StorageWorld
         {
         }
         Storage.Start(opening, _journalDisk);
-        Storage.Records.Patches.AreAllowed = static () => true;
 
         var last = opening.Report!.LastNumber;
         Assert.True(last >= persisted, $"record {persisted} was reported as durable, but the last one is {last}");

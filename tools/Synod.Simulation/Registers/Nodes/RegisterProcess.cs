@@ -45,8 +45,6 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
         {
             Checkpoints = options.Checkpoints,
             AllowsTransactions = static () => true,
-            AllowsHorizons = static () => true,
-            HasPatchFormat = static () => true,
             HasClockStopped = () => Interlocked.Exchange(ref _hasClockStopped, false),
         });
         _opening = Node.OpenJournal(_journalDisk, machine.OpenDisk(this));

@@ -53,13 +53,7 @@ internal sealed class RowStore
     public static ISnapshotBuilder Build(Func<RowStore, IStateMachine> finish) => new Builder(finish);
 
     /// <summary>The format that a data directory needs for such transactions and snapshots; null for any.</summary>
-    public static int? DirectoryFormatOf(byte format) => format switch
-    {
-        IndexFormat => 6,
-        InnerIndexFormat => 8,
-        IdFormat => 9,
-        _ => null,
-    };
+    public static int? DirectoryFormatOf(byte format) => format == IdFormat ? 9 : null;
 
     /// <summary>Whether a slice begins the snapshot of a typed state.</summary>
     public static bool IsFirstSlice(ReadOnlyMemory<byte> slice) => new ByteReader(slice).U64() == Cursor.Mark;

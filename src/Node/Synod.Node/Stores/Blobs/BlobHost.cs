@@ -111,10 +111,8 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         var registers = new RegisterHostOptions { Function = new CompareAndSet(), Limits = RecordRoom.Limits };
         var bytes = (long)Math.Ceiling(new MemoryBudget(ledger.MemoryBytes).ObjectMetadataBytesMax / UploadsPart);
         var shares = new RegisterShares(Part, ledger.ClaimData(Part, bytes, bytes), registers.Limits, context.Limits);
-        var gate = new FormatGate(StoredFormat.NeedsFormat5, context.Board.RequireFormat5);
         var opened = new BlobHost(
-            await RegisterHost.OpenAsync(registers, BlobKind.Metadata, shares, gate, context, cancellationToken),
-            context);
+            await RegisterHost.OpenAsync(registers, BlobKind.Metadata, shares, context, cancellationToken), context);
         try
         {
             opened.OpenChunks(options);
@@ -188,8 +186,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
         }
         _chunks = new ChunkFiles(
             _context.Machine, _files.Path, () => registers.Bytes, _logger, _context.Fault.ActorFailed,
-            allowsPacks: _context.Board.RequestFormat5,
-            options.Placement.CapacityBytes);
+            writesPacks: true, options.Placement.CapacityBytes);
         var peers = _context.Links.Share().Open(ChunksGroup, record.Identity, _actor.Wake);
         Node = new BlobNode(options, _context.Machine.Tune(new BlobEnvironment(
             record.Node, registers, peers, _chunks, Members, _context.Machine.NextRandom(), _actor.Wake)

@@ -90,10 +90,6 @@ internal sealed class BlobPart(ArchiveWriter archive) : IBlobSink
             // A list of chunks follows its chunks in the backup.
             void Add(SavedRegister register)
             {
-                if (StoredFormat.NeedsFormat5(register.Payload.Span))
-                {
-                    directory.RequireFormat5();
-                }
                 if (sound is not null && BlobExport.OwnerOfList(register.Key.Span) is { } owner
                     && !sound.IsSupersetOf(RecordCodec.ReadList(register.Payload)))
                 {

@@ -22,13 +22,10 @@ internal sealed class KeysKind : StoreKind
     /// <summary>Gives a new directory the state of a saved snapshot.</summary>
     public static void Add(NewDirectory directory, RestorableState state, ValueFiles? values = null)
     {
-        if (state.ReadValues(values ?? ValuesOf(directory), LimitsOf(directory)))
-        {
-            directory.RequireFormat5();
-        }
+        state.ReadValues(values ?? ValuesOf(directory), LimitsOf(directory));
         if (state.IsBehindGate)
         {
-            directory.RequireFormat(DirectoryText.GateFormatVersion);
+            directory.RequireFormat(DirectoryText.GateFormat);
         }
         directory.WriteSnapshot(
             directory.Files, directory.Record, StoreName.Keys, state.Slot,

@@ -106,13 +106,13 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
 
     /// <summary>Opens the directory of the registers and recovers their states.</summary>
     public static async Task<RegisterHost> OpenAsync(
-        RegisterHostOptions options, RegisterPlace place, RegisterShares shares, FormatGate? gate, StoreContext context,
+        RegisterHostOptions options, RegisterPlace place, RegisterShares shares, StoreContext context,
         CancellationToken cancellationToken)
     {
         var opened = new RegisterHost(place, context);
         try
         {
-            await opened.RecoverAsync(options, shares, gate, context, cancellationToken);
+            await opened.RecoverAsync(options, shares, context, cancellationToken);
             return opened;
         }
         catch
@@ -168,7 +168,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     }
 
     private async Task RecoverAsync(
-        RegisterHostOptions options, RegisterShares shares, FormatGate? gate, StoreContext context,
+        RegisterHostOptions options, RegisterShares shares, StoreContext context,
         CancellationToken cancellationToken)
     {
         var (directory, number) = (context.Directory, _place.Store.Number);
@@ -193,17 +193,13 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             directory.Record.Node, journal, _calls ?? links, seed, _core.Wake, _journal.Wake)
         {
             WakeRequests = _machine.Coalesce(_core.Wake, onlyFromPool: true),
-            Gate = gate,
             Clock = () => _machine.Now,
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
             Dates = HasClients ? _dates : null,
             AllowsTransactions = () => HasClients,
-            AllowsHorizons = static () => true,
-            HasPatchFormat = () => context.Board.HasPatchFormat,
-            RequestPatchFormat = context.Board.RequestFormat7,
             RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
-        _turns = new RegisterTurns(Node, _place, Copy, shares, gate, context.Board, _links, _logger)
+        _turns = new RegisterTurns(Node, _place, Copy, shares, _links, _logger)
         {
             Founding = options.AwaitsVoters && !hasBegun ? new RegisterFounding(context.Board, MarkDirectory) : null,
         };

@@ -33,7 +33,7 @@ internal sealed class RegisterKind : StoreKind
                     {
                         if (register.Date != 0)
                         {
-                            directory.RequireFormat(DirectoryText.GateFormatVersion);
+                            directory.RequireFormat(DirectoryText.GateFormat);
                         }
                         files.Add(register.Key.Span, register.State, register.Date);
                     });
@@ -63,6 +63,6 @@ internal sealed class RegisterPlan(RegisterHostOptions options) : StorePlan(Regi
         var shares = new RegisterShares(Part, data, options.Limits, context.Limits);
         // The values that transactions hold have the same limit as the requests.
         ledger.Reserve(Part, "transactions", shares.RequestBytesMax, shares.RequestBytesMax);
-        return await RegisterHost.OpenAsync(options, RegisterKind.Place, shares, gate: null, context, cancellation);
+        return await RegisterHost.OpenAsync(options, RegisterKind.Place, shares, context, cancellation);
     }
 }

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
-using Synod.Engine.Membership;
 using Synod.Node.Logging;
 using Synod.Paxos;
 using Synod.Registers;
@@ -13,8 +12,7 @@ namespace Synod.Node.Stores.Registers;
 /// node learns of their progress and their troubles.
 /// </summary>
 internal sealed class RegisterTurns(
-    RegisterNode node, RegisterPlace place, RegisterCopy copy, RegisterShares shares, FormatGate? gate,
-    MemberBoard board, SharedLinks links, ILogger log)
+    RegisterNode node, RegisterPlace place, RegisterCopy copy, RegisterShares shares, SharedLinks links, ILogger log)
 {
     private bool _isFaultLogged;
     private volatile bool _hasFailed;
@@ -60,18 +58,7 @@ internal sealed class RegisterTurns(
     {
         var followAt = FollowVoters(now);
         shares.Apply(node, log);
-        gate?.Poll();
         var next = node.Turn(now);
-        next = gate is { IsClosed: true } ? Instant.Min(next, now + FormatGate.PollEvery) : next;
-        if (node.HasStoredTransactions)
-        {
-            // 0.1.0 would take a checkpoint with intents for damage. No record waits, so a full disk can still delete.
-            board.RequestFormat5();
-        }
-        if (node.HasStoredHorizons)
-        {
-            board.RequestFormat6(); // No record waits, because 0.2.0 also refuses the journal.
-        }
         if (node.Membership is { IsComplete: true } complete)
         {
             copy.WrittenUnder = complete.Configuration;

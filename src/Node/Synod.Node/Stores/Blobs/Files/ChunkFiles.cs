@@ -35,11 +35,11 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     /// <param name="metadataBytes">See <see cref="ChunkReserve"/>.</param>
     /// <param name="log">Gets the errors.</param>
     /// <param name="failed">Gets an exception that does not come from the disk.</param>
-    /// <param name="allowsPacks">Whether the data directory may have packs by now; null if none are written.</param>
+    /// <param name="writesPacks">Whether short chunks that arrive together share a file.</param>
     /// <param name="bytesMax">The most bytes of chunks; null for all that the disk takes.</param>
     public ChunkFiles(
         Machine machine, string root, Func<long> metadataBytes, ILogger log, Action<IActor, Exception> failed,
-        Func<bool>? allowsPacks = null, long? bytesMax = null)
+        bool writesPacks = false, long? bytesMax = null)
     {
         (_files, _root, _metadataBytes, _log, _bytesMax) = (machine.Files, root, metadataBytes, log, bytesMax);
         for (var number = 0; number < Directories; number++)
@@ -58,9 +58,8 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             _workers[i].TryAdd(_packs.Load);
         }
         var singles = new SingleChunks(
-            id => _packs.Contains(id) || _files.FileExists(PathOf(id)), KeepSingle,
-            bytes => HasRoomFor(bytes) && allowsPacks!());
-        _packWriter = allowsPacks is null ? null : new PackWriter(machine, _packs, singles, log, failed);
+            id => _packs.Contains(id) || _files.FileExists(PathOf(id)), KeepSingle, HasRoomFor);
+        _packWriter = writesPacks ? new PackWriter(machine, _packs, singles, log, failed) : null;
         if (bytesMax is not null)
         {
             BeginMeasurement();
