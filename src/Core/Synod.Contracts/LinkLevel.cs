@@ -13,9 +13,6 @@ public static class LinkLevel
     /// <summary>The level of this version of Synod.</summary>
     public const uint Own = 11;
 
-    /// <summary>The level of 0.4.0. The handshake refuses it, so the branches for such a peer can be deleted.</summary>
-    public const uint Retired = 9;
-
     /// <summary>The release that has the level <see cref="Predecessor"/>.</summary>
     internal const string PredecessorRelease = "0.5.0";
 }

@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Engine.Apply;
-using Synod.Engine.DiskSpace;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 
@@ -75,8 +74,8 @@ public class StateMachineService
     /// <summary>Whether the peers must refuse data too. Called by the core actor in every turn.</summary>
     internal virtual bool IsFull => false;
 
-    /// <summary>Called by the core actor.</summary>
-    internal virtual void PeerSpaceChanged(PeerSpace peers)
+    /// <summary>Gets the peers that report a full state machine. Called by the core actor.</summary>
+    internal virtual void FullPeersChanged(IReadOnlyList<NodeId> peers)
     {
     }
 

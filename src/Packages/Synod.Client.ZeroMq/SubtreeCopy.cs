@@ -30,9 +30,7 @@ internal sealed class SubtreeCopy
     /// <summary>The revision of the copy; 0 before the first snapshot.</summary>
     public long Revision { get; private set; }
 
-    /// <summary>
-    /// The history that the revision belongs to; 0 if the server of the snapshot is too old to name it.
-    /// </summary>
+    /// <summary>The history that the revision belongs to.</summary>
     public long Origin { get; set; }
 
     /// <summary>The keys. Each character of a key is one byte.</summary>
@@ -41,7 +39,7 @@ internal sealed class SubtreeCopy
     /// <summary>What to subscribe to, in order to get all updates after this revision.</summary>
     public Frame TopicOf(Frame prefix) => new((byte[])
     [
-        .. Encoding.ASCII.GetBytes(FormattableString.Invariant($"{Revision}{(Origin == 0 ? "" : $"@{Origin}")} ")),
+        .. Encoding.ASCII.GetBytes(FormattableString.Invariant($"{Revision}@{Origin} ")),
         .. prefix.Bytes.Span,
     ]);
 
@@ -52,10 +50,7 @@ internal sealed class SubtreeCopy
     {
         if (update[1].Span.SequenceEqual("error"u8))
         {
-            // A server of 0.1.0 knows no origin. The next one does, or else the next snapshot has none.
-            return Origin != 0 && update[2].Span.StartsWith("a subscription is a revision"u8)
-                ? UpdateEffect.Gap
-                : throw new RefusedException(isUnknown: false, "denied", Encoding.UTF8.GetString(update[2].Span));
+            throw new RefusedException(isUnknown: false, "denied", Encoding.UTF8.GetString(update[2].Span));
         }
         var previous = new Frame(update[1]).ToInt64();
         var revision = new Frame(update[2]).ToInt64();

@@ -77,7 +77,7 @@ public static class SubtreeFollower
         try
         {
             // The origin comes first. If the cluster is replaced in between, the subscription is lost.
-            var origin = await OriginAsync(client, cancelled).ConfigureAwait(false);
+            var origin = (long)(await client.CallAsync("origin", [], cancelled).ConfigureAwait(false))[0];
             var (revision, keys) = await client.ListAsync(prefix, cancelled).ConfigureAwait(false);
             copy.Origin = origin;
             copy.Replace(revision, keys, changes);
@@ -86,18 +86,6 @@ public static class SubtreeFollower
         catch (RefusedException e) when (e.Reason == RefusedException.Timeout && copy.Revision > 0)
         {
             return false;
-        }
-    }
-
-    private static async Task<long> OriginAsync(ZeroMqClient client, CancellationToken cancelled)
-    {
-        try
-        {
-            return (long)(await client.CallAsync("origin", [], cancelled).ConfigureAwait(false))[0];
-        }
-        catch (RefusedException e) when (e.Reason == "bad-request")
-        {
-            return 0; // A server of 0.1.0.
         }
     }
 

@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Apply;
-using Synod.Engine.DiskSpace;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.KeyValue.Access;
@@ -41,7 +40,7 @@ internal sealed class KeyValueService : StateMachineService
     private ReleaseGate _gate = null!;
     private GateOpener _opener = null!;
     private IReadOnlyList<Alarm> _alarmsShown = [];
-    private volatile PeerSpace _peers = new([], HasPredecessor: false);
+    private volatile IReadOnlyList<NodeId> _fullPeers = [];
     private int _room;
 
     public KeyValueService(KeyValueOptions options, IKeyValueObserver? observer)
@@ -76,12 +75,12 @@ internal sealed class KeyValueService : StateMachineService
 
     internal override bool IsFull => _quota.Reserve.IsFull;
 
-    internal override void PeerSpaceChanged(PeerSpace peers) => _peers = peers;
+    internal override void FullPeersChanged(IReadOnlyList<NodeId> peers) => _fullPeers = peers;
 
     internal override CommandRoom RoomFor(ReadOnlySpan<byte> command)
     {
         var own = Room;
-        var forData = own == CommandRoom.Enough && _peers.Full.Count > 0 ? CommandRoom.None : own;
+        var forData = own == CommandRoom.Enough && _fullPeers.Count > 0 ? CommandRoom.None : own;
         if (forData == CommandRoom.Enough || !TakesSpace(command))
         {
             return CommandRoom.Enough;
@@ -238,7 +237,7 @@ internal sealed class KeyValueService : StateMachineService
 
     private void TurnQuota(Instant now, bool isLeader)
     {
-        _quota.Turn(now, isLeader, _store, _peers.HasPredecessor);
+        _quota.Turn(now, isLeader, _store);
         if (_quota.IsPinned)
         {
             Readers!.GiveWay();
@@ -254,13 +253,13 @@ internal sealed class KeyValueService : StateMachineService
     private Alarm[] AlarmsOfFullMembers() =>
     [
         .. from member in ((StateMachineNode)_host).Membership.List?.Members ?? []
-           where member.Id == _options.Self ? IsFull : _peers.Full.Contains(member.Id)
+           where member.Id == _options.Self ? IsFull : _fullPeers.Contains(member.Id)
            select new Alarm(member.PublicId, AlarmKind.NoSpace),
     ];
 
     private void ShowAlarms()
     {
-        _store.ReportedAlarms = IsFull || _peers.Full.Count > 0 ? AlarmsOfFullMembers() : [];
+        _store.ReportedAlarms = IsFull || _fullPeers.Count > 0 ? AlarmsOfFullMembers() : [];
         var alarms = _store.Alarms; // Each change of the alarms, and each installed snapshot, creates a new list.
         if (!ReferenceEquals(alarms, _alarmsShown))
         {

@@ -79,10 +79,6 @@ public interface IChangeFunction
     /// <param name="change">The bytes of the change, as the client gave them.</param>
     bool TakesSpace(ReadOnlySpan<byte> change) => true;
 
-    /// <summary>Unused: every connected node understands every change.</summary>
-    /// <param name="change">The bytes of the change, as the client gave them.</param>
-    uint LinkLevelOf(ReadOnlySpan<byte> change) => 0;
-
     /// <summary>
     /// Raises the versions that a payload contains, such as a fencing token. The recovery of a single member does that
     /// to the version of every register, because it cannot tell which of its values were chosen.

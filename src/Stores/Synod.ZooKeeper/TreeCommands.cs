@@ -23,7 +23,7 @@ internal enum CommandKind : byte
     /// <summary>Deletes empty containers, and nodes whose TTL has passed.</summary>
     Sweep = 6,
 
-    /// <summary>The keeper's <see cref="SilenceCounts"/>. It changes no replicated state, and 0.2.0 skips it.</summary>
+    /// <summary>The keeper's <see cref="SilenceCounts"/>. It changes no replicated state.</summary>
     Silences = 7,
 }
 
@@ -94,7 +94,7 @@ internal static class TreeCommands
     }
 
     /// <param name="leader">The keeper.</param>
-    /// <param name="countsAll">Adds all sessions to the <see cref="SilenceCounts"/>. 0.2.0 ignores this byte.</param>
+    /// <param name="countsAll">Adds all sessions to the <see cref="SilenceCounts"/>. Format 5 lacks this byte.</param>
     public static byte[] Keeper(Ballot leader, bool countsAll = false)
     {
         var command = Begin(CommandKind.Keeper, leader);

@@ -228,7 +228,7 @@ internal sealed class TreeState : IStateMachine, INumberedState, IPausingStateMa
             return CommandResult.Malformed;
         }
         Keeper = leader;
-        Silences.Begin(reader.Rest is [1] ? Sessions.All : null); // A keeper of 0.2.0 renews without a verdict.
+        Silences.Begin(reader.Rest is [1] ? Sessions.All : null); // A log up to format 5 lacks the flag.
         return CommandResult.Done;
     }
 

@@ -17,9 +17,6 @@ internal sealed class CheckList(
     private readonly List<string> _failures = [];
     private readonly EndpointCheck _check = new(endpoints, timeout, credentials);
 
-    /// <summary>An endpoint that answers but lacks the page. Its cluster can have members of a later release.</summary>
-    private Uri? _older;
-
     /// <param name="json">Whether each finding is a line of JSON.</param>
     /// <param name="ignored">The checks whose findings are left out.</param>
     /// <param name="cancellation">Ends the command.</param>
@@ -27,12 +24,7 @@ internal sealed class CheckList(
     public async Task<int> PrintAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation)
     {
         await _check.CompareAsync(cancellation).ConfigureAwait(false);
-        var all = await AskAsync(endpoints, cancellation).ConfigureAwait(false);
-        if (all is null && _older is not null)
-        {
-            var others = await OtherMembersAsync(_older, cancellation).ConfigureAwait(false);
-            all = await AskAsync(others, cancellation).ConfigureAwait(false);
-        }
+        var all = await AskFirstAsync(cancellation).ConfigureAwait(false);
         if (all is null)
         {
             foreach (var failure in _failures.Append("the cluster was not checked").Distinct())
@@ -101,15 +93,10 @@ internal sealed class CheckList(
     }
 
     /// <summary>The findings of the first endpoint that has them; null if none has.</summary>
-    private async Task<List<Finding>?> AskAsync(IEnumerable<Uri> asked, CancellationToken cancellation)
+    private async Task<List<Finding>?> AskFirstAsync(CancellationToken cancellation)
     {
-        foreach (var endpoint in asked)
+        foreach (var endpoint in endpoints)
         {
-            if (!endpoints.Contains(endpoint)
-                && await _check.IsForeignAsync(endpoint, cancellation).ConfigureAwait(false))
-            {
-                continue;
-            }
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             deadline.CancelAfter(timeout);
             try
@@ -143,36 +130,14 @@ internal sealed class CheckList(
             await _check.AdmitAsync(endpoint, cancellation).ConfigureAwait(false);
             return Read(await answer.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
         }
-        _older ??= answer.StatusCode == HttpStatusCode.NotFound ? endpoint : null;
         var why = answer.StatusCode switch
         {
-            HttpStatusCode.NotFound =>
-                "it cannot check its cluster, because it runs release 0.3.0, an earlier one, or etcd; upgrade it",
+            HttpStatusCode.NotFound => "it cannot check its cluster; is it a client port of Synod?",
             HttpStatusCode.Unauthorized => FailureText.NeedsUser,
             HttpStatusCode.ServiceUnavailable => "it is not part of a cluster now, or it is busy; see synod status",
             var status => $"it answers with the HTTP status {(int)status}",
         };
         throw new EtcdException(StatusCode.Unavailable, RequestOutcome.NotDone, $"{endpoint.Authority}: {why}");
-    }
-
-    private async Task<List<Uri>> OtherMembersAsync(Uri asked, CancellationToken cancellation)
-    {
-        using var client = new EtcdClient([asked], timeout, credentials: credentials);
-        try
-        {
-            var list = await client.MemberListAsync(cancellation).ConfigureAwait(false);
-            return
-            [
-                .. list.Members.SelectMany(static member => member.ClientURLs)
-                    .Select(static url => Uri.TryCreate(url, UriKind.Absolute, out var endpoint) ? endpoint : null)
-                    .OfType<Uri>().Where(static url => url.Scheme is "http" or "https").Except(endpoints),
-            ];
-        }
-        catch (EtcdException failure)
-        {
-            _failures.Add($"cannot list the members: {FailureText.Of(failure)}");
-            return [];
-        }
     }
 
     private sealed record Finding(string Check, string Member, string Problem, string Remedy);

@@ -74,7 +74,7 @@ internal sealed class ClusterCalls(
                 (_, { } text) => Failure(StatusCode.InvalidArgument, RequestOutcome.NotDone, text),
                 _ => Failure(
                     StatusCode.Unimplemented, RequestOutcome.NotDone,
-                    "it does not serve S3 (--listen-s3-urls), or it runs the release 0.4.0"),
+                    "it does not serve S3 (--listen-s3-urls)"),
             };
         }
         catch (Exception e) when (

@@ -62,7 +62,7 @@ internal sealed class DrainCall(
         HttpStatusCode.GatewayTimeout => new(StatusCode.FailedPrecondition, RequestOutcome.Unknown, text),
         HttpStatusCode.NotFound => new(
             StatusCode.Unimplemented, RequestOutcome.NotDone,
-            $"{endpoint.Authority}: it has no drain, because it runs the release 0.4.0 or etcd"),
+            $"{endpoint.Authority}: it has no drain; is it a client port of Synod?"),
         _ => new(StatusCode.Unavailable, RequestOutcome.NotDone, $"{endpoint.Authority}: {text}"),
     };
 }

@@ -12,7 +12,7 @@ namespace Synod.Server.Actions;
 /// <param name="Member">Its id; 0 if it has none.</param>
 internal sealed record EndpointIdentity(ClusterMark? Cluster, ulong Member)
 {
-    /// <summary>Null if the server is silent, or lacks the page, as etcd and the release 0.4.0 do.</summary>
+    /// <summary>Null if the server is silent, or lacks the page, as etcd does.</summary>
     public static Task<EndpointIdentity?> ReadAsync(EtcdClient client, Uri endpoint, CancellationToken cancellation) =>
         client.ReadPageAsync(endpoint, "/identity", Read, cancellation);
 

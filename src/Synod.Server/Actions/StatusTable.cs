@@ -231,8 +231,7 @@ internal sealed class StatusTable(
         {
             yield return $"Below full strength: {weakness}";
         }
-        // A member of release 0.3.0 has no warnings, also if it leads.
-        foreach (var warning in StatesOf(rows).FirstOrDefault(static s => s.Warnings is not null)?.WarningTexts ?? [])
+        foreach (var warning in StatesOf(rows).FirstOrDefault()?.WarningTexts ?? [])
         {
             yield return $"Warning: {warning}";
         }

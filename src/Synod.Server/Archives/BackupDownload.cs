@@ -69,8 +69,7 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
         {
             var path = $"/backup/saved?age={(int)Stopwatch.GetElapsedTime(askedAt).TotalSeconds}";
             using var response = await client.PostAsync(path, [], silence.Token).ConfigureAwait(false);
-            // Release 0.4.0 lacks the page, and its status shows no backups.
-            return response.IsSuccessStatusCode || response.StatusCode == HttpStatusCode.NotFound
+            return response.IsSuccessStatusCode
                 ? null
                 : await ReasonAsync(response, silence.Token).ConfigureAwait(false);
         }
@@ -152,7 +151,7 @@ internal sealed class BackupDownload(IReadOnlyList<Uri> endpoints, ClientCredent
         if (response.StatusCode == HttpStatusCode.NotFound)
         {
             return "this address serves no backups. Use the client port of a server, or the ClientUrl of an "
-                + "application. With the package Synod 0.3.0 or older, call SynodNode.BackupAsync instead";
+                + "application";
         }
         try
         {

@@ -125,7 +125,7 @@ internal static class AccessKeyCommand
             }
             reason = ClusterCalls.MessageIn(body) is { } message
                 ? message + (login.User.Length == 0 ? " With --s3-keys-only, a certificate needs --endpoints." : "")
-                : "this is no port for S3 clients of a Synod after 0.1.0; set --endpoint, or use --endpoints";
+                : "this is no port for S3 clients of Synod; set --endpoint, or use --endpoints";
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {

@@ -136,8 +136,7 @@ internal sealed class RowClient(IReadOnlyList<Uri> endpoints, ClientCredentials 
         if (!IsJson(response))
         {
             throw new IOException(
-                $"it serves no rows (status {(int)response.StatusCode}). Use the ClientUrl of an application whose "
-                + "package Synod is newer than 0.3.0");
+                $"it serves no rows (status {(int)response.StatusCode}). Use the ClientUrl of an application");
         }
         return response.StatusCode == HttpStatusCode.Unauthorized
             ? "the cluster needs a login: add --user NAME:PASSWORD"

@@ -12,7 +12,7 @@ internal static class CutOffRule
     public static string? Refusal(IEnumerable<MemberTrust> members, ulong[] ids, string[] renewed) => members
         .Select(member => member switch
         {
-            { Report: null, IsOlder: false } when renewed.Contains(member.Name) =>
+            { Report: null } when renewed.Contains(member.Name) =>
                 $"{member.Name} does not answer, and may still use such a certificate",
             { Report: { } report } when member.UsesAny(ids.Except(report.RevokedIds())) =>
                 $"{member.Name} still uses such a certificate",

@@ -24,7 +24,6 @@ internal sealed record ReplacementRules(ulong Old, ulong New)
     public static string? Obstacle(IReadOnlyList<MemberTrust> members, params ulong[] authorities) => members
         .Select(member => member switch
         {
-            { IsOlder: true } => $"{member.Name} runs the release 0.4.0, which cannot be asked; finish the upgrade",
             { Report: null } => $"{member.Name} does not answer; start it, or remove it from the cluster",
             _ when !member.Report.Ports.Any(port => port.Authorities.Intersect(authorities).Any()) =>
                 $"{member.Name} does not use the authority of this directory",

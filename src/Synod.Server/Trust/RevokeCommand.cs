@@ -146,8 +146,7 @@ internal sealed class RevokeCommand(Option<string> directory)
         return ExitCode.Ok;
     }
 
-    /// <summary>A script for 0.4.0 can have a login in its variables. It copies the list next, and must go on.</summary>
-    private async Task<bool> TryClusterAsync(
+    private static async Task<bool> TryClusterAsync(
         ParseResult parsed, AsynchronousCommandLineAction connected, CancellationToken cancellation)
     {
         try
@@ -157,13 +156,7 @@ internal sealed class RevokeCommand(Option<string> directory)
         catch (UserErrorException e)
         {
             var line = $"the cluster has NOT confirmed the revocation: {string.Join("; ", e.Lines)}";
-            string[] login = ["SYNOD_CACERT", "SYNOD_CERT", "SYNOD_KEY", "SYNOD_USER"];
-            if (!HasOnlyNames(parsed) || login.All(static name => Environment.GetEnvironmentVariable(name) is null))
-            {
-                throw new UserErrorException($"{line}. --offline only writes ca.crl, for you to copy", ExitCode.Failed);
-            }
-            await parsed.InvocationConfiguration.Error.WriteLineAsync($"synod: {line}").ConfigureAwait(false);
-            return false;
+            throw new UserErrorException($"{line}. --offline only writes ca.crl, for you to copy", ExitCode.Failed);
         }
     }
 

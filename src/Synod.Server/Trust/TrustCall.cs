@@ -39,7 +39,7 @@ internal sealed class TrustCall(
                     case HttpStatusCode.Conflict or HttpStatusCode.Forbidden:
                         throw new UserErrorException(text, ExitCode.Failed);
                     case HttpStatusCode.NotFound:
-                        failures.Add($"{endpoint.Authority} runs the release 0.4.0 or etcd; finish the upgrade first");
+                        failures.Add($"{endpoint.Authority} keeps no revocations; is it a client port of Synod?");
                         break;
                     default:
                         failures.Add($"{endpoint.Authority}: {text}");

@@ -70,7 +70,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
             static () => new EtcdApiOptions { WriteRequestBytesMax = 9 << 20, MessageBytesMax = 9 << 20 });
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new byte[8 << 20]) };
         var own = api.Node.Members[0];
-        api.Node.Members = [own, own with { Id = new NodeId(2), Level = Engine.Membership.FeatureLevel.Membership }];
+        api.Node.Members = [own, own with { Id = new NodeId(2), Level = Engine.Membership.FeatureLevel.Initial }];
         Assert.Contains(
             "\"etcdcluster\":\"3.6.0\"", await s_http.GetStringAsync(new Uri(api.Address + "/version")),
             StringComparison.Ordinal);

@@ -262,7 +262,7 @@ public sealed class CommandTests(ServerUnderTest server) : IClassFixture<ServerU
         Assert.Equal("conflict", (await RefusalAsync(client, "campaign", name, leases[0], "anna")).Reason);
     }
 
-    /// <summary>A node of version 0.1.0 writes the key of a semaphore without its number.</summary>
+    /// <summary>Data format 4 has the key of a semaphore without its number.</summary>
     [Fact]
     public async Task A_key_without_a_number_keeps_its_place_in_a_semaphore()
     {

@@ -169,7 +169,7 @@ public sealed class LostServerTests
         {
             if (request[0] is "list" or "origin")
             {
-                await send(request[0] == "list" ? Done(request, 5, "") : Refusal(request, "not-done", "bad-request"));
+                await send(request[0] == "list" ? Done(request, 5, "") : Done(request, 3));
                 return true;
             }
             if (++subscriptions == Attempts)

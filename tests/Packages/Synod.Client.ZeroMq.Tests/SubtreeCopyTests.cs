@@ -229,9 +229,9 @@ public sealed class SubtreeCopyTests
     [Fact]
     public void The_topic_names_the_revision_and_the_prefix()
     {
-        var copy = new SubtreeCopy();
+        var copy = new SubtreeCopy { Origin = 3 };
         copy.Replace(17, [], []);
-        Assert.Equal("17 config/", copy.TopicOf("config/").ToString());
+        Assert.Equal("17@3 config/", copy.TopicOf("config/").ToString());
         Assert.Equal(17L.ToString(CultureInfo.InvariantCulture), ((Frame)17).ToString());
     }
 }

@@ -90,7 +90,7 @@ public class LeaseScheduleTests
         Assert.Equal([7], Due().Ended);
     }
 
-    /// <summary>A leader of 0.2.0 does not repeat the record, and reports its whole time to clients.</summary>
+    /// <summary>In a log of format 5, a leader does not repeat the record, and reports its whole time.</summary>
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 5)]

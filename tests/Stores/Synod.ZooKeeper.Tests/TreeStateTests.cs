@@ -53,7 +53,7 @@ public sealed class TreeStateTests
         Assert.Equal(CommandResult.Expired, Attach(_session.Id).Result);
     }
 
-    /// <summary>Release 0.2.0 skips the command, and ignores the flag of the keeper.</summary>
+    /// <summary>The counts differ between members.</summary>
     [Fact]
     public void Counts_of_silence_change_nothing_that_is_replicated()
     {
@@ -73,7 +73,7 @@ public sealed class TreeStateTests
     [Theory]
     [InlineData("verdict")]
     [InlineData("handshake")]
-    [InlineData("keeper of 0.2.0")]
+    [InlineData("keeper of format 5")]
     public void A_count_ends_when_the_session_may_be_renewed_and_no_earlier_leader_revives_it(string cause)
     {
         Apply(TreeCommands.Keeper(s_second, countsAll: true));

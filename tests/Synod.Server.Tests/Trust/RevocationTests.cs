@@ -112,7 +112,7 @@ public sealed class RevocationTests
         Assert.Matches("before", await cluster.SendAsync(bob, "GET k"));
     }
 
-    /// <summary>A member of 0.4.0 lists the role, and lets a tool delete it.</summary>
+    /// <summary>A log up to format 7 can have such a deletion.</summary>
     [Fact]
     public async Task A_revocation_that_is_deleted_from_the_log_is_stored_again()
     {

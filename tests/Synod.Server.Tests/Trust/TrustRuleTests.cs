@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Synod.Hosting.Certificates;
 using Synod.Hosting.Security;
 using Synod.Server.Trust;
@@ -6,16 +7,13 @@ namespace Synod.Server.Tests.Trust;
 
 public sealed class TrustRuleTests
 {
-    private static readonly MemberTrust Sound = new("n1", true, false, new(1, 1, [], [new([7], [7], [1])], [], ""));
-    private static readonly MemberTrust Silent = new("n3", true, false, null);
+    private static readonly MemberTrust Sound = new("n1", true, new(1, 1, [], [new([7], [7], [1])], [], ""));
+    private static readonly MemberTrust Silent = new("n3", true, null);
 
     [Fact]
-    public void A_member_of_the_last_release_stops_both_commands()
-    {
-        MemberTrust[] members = [Sound, Silent with { IsOlder = true }];
-        Assert.Matches("0.4.0 on n3", RevocationRules.Refusal(members, [9], []));
-        Assert.Matches("n3 runs the release 0.4.0", ReplacementRules.Obstacle(members, 7));
-    }
+    public void The_answer_has_every_field_that_the_commands_of_the_last_release_require() => Assert.Equal(
+        """[{"name":"n3","isVoter":true,"report":null,"isOlder":false}]""",
+        JsonSerializer.Serialize([Silent], TrustJson.Default.MemberTrustArray));
 
     [Fact]
     public void A_silent_member_stops_only_a_replacement()

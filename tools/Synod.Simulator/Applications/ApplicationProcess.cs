@@ -18,7 +18,7 @@ internal sealed class ApplicationProcess : ICallHost
         _chance = chance;
         Process = process;
         Time = new ProcessTime(process);
-        Links = new CallLinks(peers, () => ServesOthers ? Serving : null, Time, chance.Next());
+        Links = new CallLinks(peers, () => Serving, Time, chance.Next());
         Calls = new ValueCalls(this);
         Updates = new RegisterUpdates(Calls);
         Locks = new RegisterLocks(Calls, timeToLive);
@@ -36,8 +36,6 @@ internal sealed class ApplicationProcess : ICallHost
 
     /// <summary>Whether its calls go to other voters, as those of a learner do.</summary>
     public bool ActsAsLearner { get; init; }
-
-    public bool ServesOthers { get; init; }
 
     public TimeProvider Time { get; }
 

@@ -27,7 +27,7 @@ internal sealed class ApplicationWorld
     public ApplicationWorld(ulong seed, int length = 1, bool hasFastClocks = false)
     {
         _chance = new Chance(seed ^ 0xA991);
-        _server = _chance.Pick<IChangeFunction?>([null, null, new RedisChanges(), new ReleasedRedisChanges()]);
+        _server = _chance.Pick<IChangeFunction?>([null, new RedisChanges()]);
         var options = RandomRegisterWorld.OptionsOf(seed, length);
         Registers = new RegisterWorld(options with
         {
@@ -94,7 +94,6 @@ internal sealed class ApplicationWorld
         {
             // A world whose members change can end with a single voter.
             ActsAsLearner = actsAsLearner && function is ValueChanges && Registers.Options.Spares == 0,
-            ServesOthers = function is not ReleasedRedisChanges,
         };
         return (function, _applications[process].Links);
     }
@@ -127,11 +126,10 @@ internal sealed class ApplicationWorld
         var updates = Compete(
             processes, static client => client.UpdateAsync(ApplicationClient.Counter),
             static done => done.Sum() >= done.Length * CalmUpdatesPerMember);
-        // A server of 0.4.0 has no queue for the contenders.
-        var shareMin = _server is ReleasedRedisChanges ? 0 : CalmUpdatesPerMember / 4;
+        const int ShareMin = CalmUpdatesPerMember / 4;
         return holds is null ? "an application never gets the lock"
             : updates is null ? "the counter stands still"
-            : updates.Any(count => count < shareMin) ? $"an application starves ({string.Join(", ", updates)})" : null;
+            : updates.Any(count => count < ShareMin) ? $"an application starves ({string.Join(", ", updates)})" : null;
     }
 
     /// <summary>Returns the successes of each process; null if they have not become enough.</summary>
@@ -151,16 +149,5 @@ internal sealed class ApplicationWorld
             });
         }
         return Registers.Until(FinishWithin, () => isEnough(done)) ? done : null;
-    }
-
-    /// <summary>The function of 0.4.0, to which the change of an application is malformed.</summary>
-    private sealed class ReleasedRedisChanges : IChangeFunction
-    {
-        private readonly RedisChanges _present = new();
-
-        public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change) =>
-            _present.Apply(current, ValueChanges.Understands(change) ? [] : change);
-
-        public bool ReadsTimeToLive(ReadOnlySpan<byte> change) => _present.ReadsTimeToLive(change);
     }
 }

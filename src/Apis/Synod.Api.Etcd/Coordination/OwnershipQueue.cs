@@ -33,8 +33,7 @@ internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long Create
 /// only the call that has created a key deletes it, and only while it waits: see <see cref="QueueCleanup"/>. Another
 /// call that loses the key in this way enters the queue again.
 /// </remarks>
-internal sealed class OwnershipQueue(
-    StoreAccess access, LeaseRenewals renewals, GrantedClaims granted, TimeProvider time)
+internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals, TimeProvider time)
 {
     /// <summary>The time to live of a lease that is created because the request has none.</summary>
     public const long OwnLeaseTtlSeconds = 60;
@@ -153,30 +152,16 @@ internal sealed class OwnershipQueue(
         return new QueueEntry(key, existing.CreateRevision, lease, outcome.Revision);
     }
 
-    /// <summary>
-    /// Gives the owner's key the value of the call. A member of 0.3.0 deletes the key of a cancelled call unless it has
-    /// been written since. So a key that another request has written last is written again. Such a member has no link
-    /// to this one, but a leader of 0.4.0 takes commands from both. The release 0.6.0 deletes that rule.
-    /// </summary>
+    /// <summary>Gives the owner's key the value of the call.</summary>
     /// <returns>The revision of the store, or null if the key is gone.</returns>
     private async Task<long?> ConfirmAsync(QueueEntry mine, QueuePosition owner, ReadOnlyMemory<byte> value)
     {
-        var key = owner.Own!;
-        var hasValue = mine.IsCreator || key.Value.Span.SequenceEqual(value.Span);
-        var isWrittenByCall = mine.IsCreator && key.ModRevision == mine.CreateRevision;
-        if (hasValue && (isWrittenByCall || granted.Contains(key.ModRevision)))
+        if (mine.IsCreator || owner.Own!.Value.Span.SequenceEqual(value.Span))
         {
-            granted.Add(key.ModRevision);
             return owner.Revision;
         }
-        var outcome = await (hasValue ? QueueCleanup.PreventAsync(access, mine) : PutAsync(mine, value))
-            .ConfigureAwait(false);
-        if (!outcome.Succeeded)
-        {
-            return null;
-        }
-        granted.Add(outcome.Revision);
-        return outcome.Revision;
+        var outcome = await PutAsync(mine, value).ConfigureAwait(false);
+        return outcome.Succeeded ? outcome.Revision : null;
     }
 
     /// <summary>Waits until no key is older than the caller's. Returns null if that key is deleted.</summary>

@@ -9,7 +9,7 @@ namespace Synod.Api.Etcd.Coordination;
 /// <summary>
 /// Renews the lease of a waiting call, because a client with one thread cannot. An open call does not prove that its
 /// client runs. So a lease that holds a lock is left to the client, and the lock of a frozen holder ends. Data does
-/// not count, because programs of the release 0.4.0 rely on the renewal to keep it.
+/// not count, because it would otherwise end while its client waits.
 /// </summary>
 internal sealed class WaiterLease(StoreAccess access, LeaseRenewals renewals, TimeProvider time, QueueEntry waiter)
 {

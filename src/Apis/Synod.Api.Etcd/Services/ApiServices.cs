@@ -41,7 +41,6 @@ internal sealed class ApiServices : IDisposable
         var kv = new KvService(node, identity, options);
         var renewals = new LeaseRenewals(node, time);
         var refusals = host.RefusalsOf("etcd");
-        var granted = new GrantedClaims();
         _leader = new LeaderRequirement(node, options, host);
         var streams = new WatchStreams(node, identity, options, time, logger);
         DirectMethod[] direct =
@@ -86,7 +85,7 @@ internal sealed class ApiServices : IDisposable
         DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
             new(new UnaryMethod(Service(KvService.Name), name, begin), begin);
 
-        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, granted, time);
+        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
     }
 
     /// <summary>The methods of all services.</summary>

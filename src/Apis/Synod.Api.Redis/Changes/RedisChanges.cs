@@ -109,9 +109,6 @@ public sealed class RedisChanges : IChangeFunction, IRegisterClasses
     }
 
     /// <inheritdoc/>
-    public uint LinkLevelOf(ReadOnlySpan<byte> change) => 0;
-
-    /// <inheritdoc/>
     public bool TakesSpace(ReadOnlySpan<byte> change) =>
         Find(change) is not { TakesNoSpace: true } && ValueChanges.Instance.TakesSpace(change);
 

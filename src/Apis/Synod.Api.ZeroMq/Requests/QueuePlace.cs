@@ -54,7 +54,7 @@ internal readonly record struct QueuePlace(
             : queue;
         var stored = mode == LockMode.Exclusive
             ? own.Value.Span : QueueKeys.MarkOf(own.Value.Span, own.CreateRevision, own.ModRevision);
-        // The release 0.1.0 has stored the key of a semaphore without a value. Its client can continue.
+        // Up to data format 4, the key of a semaphore had no value. Its client can continue.
         var hasValue = stored.SequenceEqual(value.Span) || (mode.HoldersMax > 1 && own.Value.IsEmpty);
         return new QueuePlace(key, own.CreateRevision, rivals.Count < holdersMax, hasValue, blocker)
         {

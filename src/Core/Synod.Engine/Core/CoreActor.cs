@@ -53,7 +53,7 @@ internal sealed class CoreActor
         _divergence = new DivergenceExchange(
             node.Options, host.Configuration, node.Queues.EffectSums, node.Peers, host.ChosenUpTo);
         _requests = new ClientRequests(node, host, _feed, _disks);
-        _fullStates = new FullStateExchange(node.Peers, node.Service.PeerSpaceChanged);
+        _fullStates = new FullStateExchange(node.Peers, node.Service.FullPeersChanged);
         _peers = new PeerInput(node, host, membership, _requests, snapshots, _values, _disks, _divergence, _fullStates);
     }
 

@@ -4,22 +4,17 @@ using Synod.Paxos;
 
 namespace Synod.Engine.DiskSpace;
 
-/// <summary>What a node knows about the space in the state machines of its peers.</summary>
-/// <param name="Full">The peers that report a full state machine.</param>
-/// <param name="HasPredecessor">Whether a connected peer runs the last release, which takes no such reports.</param>
-internal sealed record PeerSpace(IReadOnlyList<NodeId> Full, bool HasPredecessor);
-
 /// <summary>
 /// Tells the peers while the state machine of this node is full, and keeps their reports. A report expires, so a dead
 /// or removed member stops no writes. See docs/decisions/0006.
 /// </summary>
-internal sealed class FullStateExchange(IPeers peers, Action<PeerSpace> changed)
+internal sealed class FullStateExchange(IPeers peers, Action<IReadOnlyList<NodeId>> changed)
 {
     private static readonly TimeSpan TellEvery = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ReportAgeMax = TimeSpan.FromSeconds(3);
 
     private readonly ByteWriter _packet = new(8);
-    private readonly SortedList<NodeId, uint> _linkLevels = [];
+    private readonly SortedSet<NodeId> _linked = [];
     private readonly SortedList<NodeId, Instant> _fullUntil = [];
     private bool _isFull;
     private Instant _nextTell = Instant.Never;
@@ -50,15 +45,13 @@ internal sealed class FullStateExchange(IPeers peers, Action<PeerSpace> changed)
 
     public void LinkChanged(in PeerEvent e)
     {
-        var wasPredecessor = _linkLevels.GetValueOrDefault(e.From) == LinkLevel.Retired;
-        _linkLevels.Remove(e.From);
         if (e.Kind == PeerEventKind.LinkUp)
         {
-            _linkLevels[e.From] = e.FeatureLevel;
+            _linked.Add(e.From);
         }
-        if (wasPredecessor || e.FeatureLevel == LinkLevel.Retired)
+        else
         {
-            Publish();
+            _linked.Remove(e.From);
         }
     }
 
@@ -84,19 +77,16 @@ internal sealed class FullStateExchange(IPeers peers, Action<PeerSpace> changed)
         return true;
     }
 
-    private void Publish() => changed(new([.. _fullUntil.Keys], _linkLevels.ContainsValue(LinkLevel.Retired)));
+    private void Publish() => changed([.. _fullUntil.Keys]);
 
     private void Tell()
     {
         _packet.Clear();
         _packet.Begin(PacketKind.FullState);
         _packet.U8(_isFull ? (byte)1 : (byte)0);
-        foreach (var (peer, level) in _linkLevels)
+        foreach (var peer in _linked)
         {
-            if (level > LinkLevel.Retired)
-            {
-                peers.TrySend(peer, PeerLane.Control, _packet.Span);
-            }
+            peers.TrySend(peer, PeerLane.Control, _packet.Span);
         }
     }
 }

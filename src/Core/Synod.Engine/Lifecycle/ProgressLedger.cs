@@ -184,8 +184,6 @@ public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> mem
         var seen = JournalProgress.Write(
             [.. changed.Seen.Values.Where(entry => entry.Member == self || list?.Find(entry.Member) is not null)]);
         JournalProgress[] present = list is not null && changed.From is not null ? [OwnOf(changed, list.Origin)] : [];
-
-        // The release 0.4.0 ignores the second report.
         return [.. seen, .. JournalProgress.Write([.. changed.Earlier, .. present])];
     }
 

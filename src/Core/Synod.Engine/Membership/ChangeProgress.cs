@@ -15,9 +15,6 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
     /// <summary>For each group, the newest list of a peer that has known none.</summary>
     private readonly SortedList<ulong, MemberList> _leaderless = [];
     private readonly HashSet<(NodeId Peer, ulong Group)> _reported = [];
-
-    /// <summary>The peers that can read the report of a group without a leader. The last release cannot.</summary>
-    private readonly HashSet<NodeId> _upgraded = [];
     private ulong _sentUnder;
     private Instant _sendAt;
 
@@ -45,16 +42,7 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
         board.Catalogue.LogsRunningOn(peer).All(group => _reported.Contains((peer, group.Number)));
 
     /// <summary>The peer may be a new process, which knows no report.</summary>
-    public void LinkUp(NodeId peer, uint level)
-    {
-        _sendAt = default;
-        if (level > LinkLevel.Retired)
-        {
-            _upgraded.Add(peer);
-        }
-    }
-
-    public void LinkDown(NodeId peer) => _upgraded.Remove(peer);
+    public void LinkUp() => _sendAt = default;
 
     /// <summary>Older reports of groups could lack a member that has joined since.</summary>
     public void Reconfigured()
@@ -110,7 +98,7 @@ internal sealed class ChangeProgress(NodeOptions options, MemberBoard board, IPe
             ? new MemberListPacket(MemberListMessage.Group, view.List, group.Group)
             : new MemberListPacket(MemberListMessage.LeaderlessGroup, group.List, group.Group);
         var bytes = report.ToBytes();
-        foreach (var member in report.Message == MemberListMessage.Group ? members : members.Intersect(_upgraded))
+        foreach (var member in members)
         {
             peers.TrySend(member, PeerLane.Control, bytes);
         }

@@ -18,7 +18,7 @@ internal enum MemberListMessage : byte
     /// <summary>A list that the leader should propose.</summary>
     Proposal = 4,
 
-    // The number 5 is not used again. Only the release 0.1.0 needed it.
+    // The number 5 is not used again.
 
     /// <summary>The list that the group with this number has reached at the sender, under a leader.</summary>
     Group = 6,

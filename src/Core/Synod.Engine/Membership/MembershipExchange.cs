@@ -78,7 +78,7 @@ internal sealed class MembershipExchange
         if (e.Lane == PeerLane.Control)
         {
             _releases.LinkUp(e.From, e.FeatureLevel);
-            _progress.LinkUp(e.From, e.FeatureLevel);
+            _progress.LinkUp();
             _releaseGate?.LinkUp(e.From, e.FeatureLevel);
             _stores?.LinkUp(e.From);
             _presence?.LinkUp(e.From);
@@ -97,7 +97,6 @@ internal sealed class MembershipExchange
         _peers.LinkDown(peer);
         _releases.LinkDown(peer);
         _watch.LinkDown(peer);
-        _progress.LinkDown(peer);
         _releaseGate?.LinkDown(peer);
         _stores?.LinkDown(peer);
         _presence?.LinkDown(peer);

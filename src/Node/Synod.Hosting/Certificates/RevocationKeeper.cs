@@ -30,7 +30,7 @@ internal sealed class RevocationKeeper
     private readonly ILogger _log;
     private readonly Dictionary<TlsEndpoint, ulong[]> _adopted = [];
 
-    /// <summary>What was last compared. The log can lose ids, because a member of 0.4.0 does not guard them.</summary>
+    /// <summary>What was last compared. Stored logs can delete the role with the ids.</summary>
     private (int OwnCount, ImmutableSortedSet<KeyGrant>? InLog) _shared;
 
     /// <summary>Reads the files. Call it before any port opens.</summary>
@@ -103,7 +103,7 @@ internal sealed class RevocationKeeper
         var status = life.Keys.Node.Status;
         if (!status.Serving || status.Leader == NodeId.None)
         {
-            await Exchange.AskAsync(life, life.Context.Links.Proofs.IsCurrent, stop).ConfigureAwait(false);
+            await Exchange.AskAsync(life, life.Context.Links.Proofs.IsLinked, stop).ConfigureAwait(false);
         }
     }
 

@@ -11,11 +11,6 @@ internal static class RevocationRules
     /// <param name="caller">The certificates of the caller's connection.</param>
     public static string? Refusal(IReadOnlyList<MemberTrust> members, ulong[] ids, ulong[] caller)
     {
-        if (NamesOf(members.Where(static member => member.IsOlder)) is { Length: > 0 } older)
-        {
-            return $"the release 0.4.0 on {older} ignores the revocations of the cluster; "
-                + "finish the upgrade, and repeat this command";
-        }
         if (caller.Intersect(ids).Any())
         {
             return $"this command has logged in with such a certificate; {RenewFirst}";

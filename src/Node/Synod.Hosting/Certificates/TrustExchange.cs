@@ -11,7 +11,7 @@ namespace Synod.Hosting.Certificates;
 
 /// <summary>
 /// Members exchange their <see cref="TrustReport"/> in an inquiry, which needs no leader. Both ends then refuse what
-/// the other has stored. A member of 0.4.0 answers every unknown inquiry with its list of members.
+/// the other has stored.
 /// </summary>
 internal sealed class TrustExchange(NodeTls tls, RevocationFile file)
 {
@@ -21,9 +21,6 @@ internal sealed class TrustExchange(NodeTls tls, RevocationFile file)
     private const int ClientsPerIssuerMax = 5;
     private const int NameCharactersMax = 64;
     private const int ProblemCharactersMax = 300;
-
-    /// <summary>The release 0.4.0 announces this version.</summary>
-    private const string OlderVersionPrefix = "0.3.";
 
     /// <summary>Returns null for other inquiries. It needs no disk.</summary>
     public byte[]? Answer(DirectoryRecord self, byte[] asked)
@@ -52,12 +49,8 @@ internal sealed class TrustExchange(NodeTls tls, RevocationFile file)
         return Task.WhenAll(entries.Where(entry => isAsked(entry.Id)).Select(async entry =>
         {
             var report = entry.Id == self.Node ? own : await ReportOfAsync(entry).ConfigureAwait(false);
-            var isOlder = report is null && life.Keys.Node.Members.Any(each => each.Id == entry.Id && IsOlder(each));
-            return new MemberTrust(entry.ToString(), entry.IsVoter, isOlder, report);
+            return new MemberTrust(entry.ToString(), entry.IsVoter, report);
         }));
-
-        bool IsOlder(Member member) => life.Context.Links.Proofs.IsOlder(member.Id)
-            || member.ProductVersion.StartsWith(OlderVersionPrefix, StringComparison.Ordinal);
 
         async Task<TrustReport?> ReportOfAsync(MemberEntry entry)
         {

@@ -62,10 +62,12 @@ internal sealed record ConnectedClient(string Name, ulong Issuer);
 
 /// <param name="Name">The member.</param>
 /// <param name="IsVoter">Whether it counts for a majority.</param>
-/// <param name="IsOlder">Whether it runs 0.4.0, or did so when it was last seen.</param>
 /// <param name="Report">Null if it has given none.</param>
-internal sealed record MemberTrust(string Name, bool IsVoter, bool IsOlder, TrustReport? Report)
+internal sealed record MemberTrust(string Name, bool IsVoter, TrustReport? Report)
 {
+    /// <summary>Always false. The commands of 0.5.0 refuse an answer without this field.</summary>
+    public bool IsOlder { get; }
+
     public bool Refuses(IEnumerable<ulong> ids) => Report?.RevokedIds().IsSupersetOf(ids) == true;
 
     public bool UsesAny(IEnumerable<ulong> ids) =>

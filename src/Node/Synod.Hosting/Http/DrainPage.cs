@@ -28,8 +28,6 @@ internal sealed class DrainPage(NodeLife life, ClientContext clients) : PlainPag
             $"{name} must not stop, because the other ready and undrained voters are no majority; see synod status"),
         DrainResult.StillLeads => (StatusCodes.Status409Conflict,
             $"{name} must not stop, because a store has found no other leader; see synod status"),
-        DrainResult.Older => (StatusCodes.Status409Conflict,
-            $"{name} runs the release 0.4.0, which has no drain. Stop it when synod status allows a failure"),
         DrainResult.Down => (StatusCodes.Status409Conflict, $"{name} is down or cut off; see synod status"),
         _ => (StatusCodes.Status504GatewayTimeout, $"{name} has not answered; synod status shows if it is drained"),
     };

@@ -42,10 +42,6 @@ internal sealed class HostUpkeep
     /// <summary>Does not block.</summary>
     public UpkeepFacts Read()
     {
-        if (_life.Keys.Node.Members.Any(member => _life.Context.Links.Proofs.IsOlder(member.Id)))
-        {
-            NoteUnconfirmedBackup();
-        }
         var last = Newest.Read();
         return new UpkeepFacts
         {

@@ -2,7 +2,7 @@ using Synod.Node.Backup;
 
 namespace Synod.Node.Checkup;
 
-/// <summary>What a member says about backups and neglected settings. Release 0.4.0 reports none of it.</summary>
+/// <summary>What a member says about backups and neglected settings.</summary>
 internal sealed record UpkeepFacts
 {
     public static UpkeepFacts None { get; } = new();
@@ -15,7 +15,7 @@ internal sealed record UpkeepFacts
 
     /// <summary>
     /// When a backup may last have been saved without a confirmation, or null. Clients such as curl and etcdctl send
-    /// none, and a member of release 0.4.0 does not report its backups.
+    /// none.
     /// </summary>
     public BackupStamp? UnconfirmedBackup { get; init; }
 

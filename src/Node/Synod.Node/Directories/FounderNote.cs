@@ -10,7 +10,7 @@ namespace Synod.Node.Directories;
 
 /// <summary>
 /// Keeps the first list of members as text, because the identity file has only its hash. The note tells changed
-/// addresses from a wrong directory. A directory of 0.4.0 lacks it.
+/// addresses from a wrong directory. A directory from before format 8 can lack it.
 /// </summary>
 internal sealed class FounderNote(NodeSetup setup, DirectoryRecord record)
 {

@@ -29,9 +29,9 @@ internal sealed class Drains(StoreContext context, OwnDrain own) : IAsyncDisposa
 
     public async Task<DrainResult> RequestAsync(NodeId member, bool isUndo)
     {
-        if (!context.Hears(member) || _links.IsOlder(member))
+        if (!context.Hears(member))
         {
-            return _links.IsOlder(member) ? DrainResult.Older : DrainResult.Down;
+            return DrainResult.Down;
         }
         var request = new DrainRequest(_machine.NextRandom(), isUndo);
         var end = _machine.Now + own.TimeMax;
@@ -40,7 +40,7 @@ internal sealed class Drains(StoreContext context, OwnDrain own) : IAsyncDisposa
         {
             while (_asked[request.Number] == DrainResult.Silent && _machine.Now < end)
             {
-                _links.SendIfKnown(member, request);
+                _links.SendIfLinked(member, request);
                 await _machine.DelayAsync(RepeatEvery);
             }
             return _asked[request.Number];

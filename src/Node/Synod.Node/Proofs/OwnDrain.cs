@@ -20,9 +20,6 @@ internal enum DrainResult : byte
     /// <summary>The member has not answered, so the result is unknown.</summary>
     Silent = 4,
 
-    /// <summary>The member runs the last release.</summary>
-    Older = 5,
-
     /// <summary>The member is not connected, and was not asked.</summary>
     Down = 6,
 }

@@ -44,8 +44,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         List<Probe> probes =
         [
             .. stores.All.SelectMany(static store => store.Probes).Select(static each => each.Probe),
-            .. peers.Where(peer => !_links.IsOlder(peer)).Select(ProbesOf)
-                .SelectMany(static link => link.Paced.Append(link.Control)),
+            .. peers.Select(ProbesOf).SelectMany(static link => link.Paced.Append(link.Control)),
         ];
         foreach (var probe in probes.Where(static probe => !probe.IsOpen))
         {
@@ -139,10 +138,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
                     each => IsSlow(each.Probe, each.Step == ProofStep.CatchUp ? farthest : default)),
             };
 
-        LinkResult Of(NodeId peer) =>
-            (_links.IsOlder(peer) ? context.Hears(peer) : Array.TrueForAll(LanesFrom(peer), IsProved))
-                ? LinkResult.Proved
-                : Explain(peer);
+        LinkResult Of(NodeId peer) => Array.TrueForAll(LanesFrom(peer), IsProved) ? LinkResult.Proved : Explain(peer);
     }
 
     /// <summary>A lane under load overestimates it, so the lower measurement counts.</summary>

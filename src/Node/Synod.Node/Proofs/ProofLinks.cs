@@ -16,8 +16,8 @@ internal sealed class ProofLinks
     private readonly IPeers _links;
     private readonly NodeId _self;
 
-    /// <summary>The peer's link level for each lane that is up.</summary>
-    private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), uint> _levels = new();
+    /// <summary>The set of lanes that are up.</summary>
+    private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), bool> _lanes = new();
     private readonly ConcurrentDictionary<(NodeId Peer, PeerLane Lane), AwaitedProbe> _awaited = new();
     private bool _isRelieved;
 
@@ -50,13 +50,7 @@ internal sealed class ProofLinks
     /// <summary>Whether a <see cref="ReliefNotice"/> has arrived since the last call.</summary>
     public bool TakeRelief() => Interlocked.Exchange(ref _isRelieved, false);
 
-    /// <summary>Whether a peer runs 0.4.0, which knows no proofs.</summary>
-    public bool IsOlder(NodeId peer) =>
-        _levels.TryGetValue((peer, PeerLane.Control), out var level) && level == LinkLevel.Retired;
-
-    /// <summary>Whether a peer is connected, and can read the packets of this release.</summary>
-    public bool IsCurrent(NodeId peer) =>
-        _levels.TryGetValue((peer, PeerLane.Control), out var level) && level != LinkLevel.Retired;
+    public bool IsLinked(NodeId peer) => _lanes.ContainsKey((peer, PeerLane.Control));
 
     /// <summary>Sends a question or an answer, also to this node.</summary>
     public void Send(NodeId to, ProofPacket packet)
@@ -71,10 +65,10 @@ internal sealed class ProofLinks
         }
     }
 
-    /// <summary>Sends a packet unless the member is not connected, or could not read it.</summary>
-    public void SendIfKnown(NodeId to, ProofPacket packet)
+    /// <summary>Sends a packet unless the member is not connected.</summary>
+    public void SendIfLinked(NodeId to, ProofPacket packet)
     {
-        if (to == _self || IsCurrent(to))
+        if (to == _self || IsLinked(to))
         {
             Send(to, packet);
         }
@@ -85,9 +79,9 @@ internal sealed class ProofLinks
     {
         if (Standings.Notice is { } notice)
         {
-            foreach (var peer in _levels.Keys.Select(static lane => lane.Peer).Distinct().Order())
+            foreach (var peer in _lanes.Keys.Select(static lane => lane.Peer).Distinct().Order())
             {
-                SendIfKnown(peer, notice);
+                SendIfLinked(peer, notice);
             }
         }
     }
@@ -95,7 +89,7 @@ internal sealed class ProofLinks
     /// <summary>Lets a peer send a long message. The task never ends if the request or that message is lost.</summary>
     public Task<bool> ProbeAsync(NodeId peer, PeerLane lane)
     {
-        if (!_levels.ContainsKey((peer, lane)) || !_levels.ContainsKey((peer, PeerLane.Control)) || IsOlder(peer))
+        if (!_lanes.ContainsKey((peer, lane)) || !IsLinked(peer))
         {
             return Task.FromResult(false);
         }
@@ -163,11 +157,11 @@ internal sealed class ProofLinks
         }
         if (e.Kind == PeerEventKind.LinkUp)
         {
-            _levels[(e.From, e.Lane)] = e.FeatureLevel;
+            _lanes[(e.From, e.Lane)] = true;
         }
         else
         {
-            _levels.TryRemove((e.From, e.Lane), out _);
+            _lanes.TryRemove((e.From, e.Lane), out _);
         }
         if (_awaited.TryRemove((e.From, e.Lane), out var lost))
         {

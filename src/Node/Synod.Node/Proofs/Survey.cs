@@ -37,18 +37,17 @@ internal sealed class Survey(StoreContext context, Instant begunAt)
     public MemberVerdict? Turn(Instant now, List<NodeId> members, List<NodeId> holders)
     {
         var running = members.FindAll(context.Hears);
-        var awaited = running.Concat(holders)
-            .Where(member => !_links.IsOlder(member) && !HasAnswered(member, running)).ToList();
+        var awaited = running.Concat(holders).Where(member => !HasAnswered(member, running)).ToList();
         if (awaited.Count == 0 || now - begunAt >= TimeMax)
         {
             List<StoreName> stores = [StoreName.Keys, .. context.Board.Catalogue.Stores];
-            var proofs = running.ConvertAll(member => ProofOf(member, stores, running));
+            var proofs = running.ConvertAll(ProofOf);
             var voters = context.Board.List?.Voters.Voters ?? [];
             return new MemberVerdict(members, stores, proofs)
             {
                 AskedAt = begunAt,
                 DecidedAt = now,
-                Holders = holders.ConvertAll(holder => ProofOf(holder, stores, running)),
+                Holders = holders.ConvertAll(ProofOf),
                 HeardByOthers = [.. voters.Except(running).Where(voter => IsHeardByAny(running, voter))],
             };
         }
@@ -61,28 +60,11 @@ internal sealed class Survey(StoreContext context, Instant begunAt)
         return null;
     }
 
-    private Proof ProofOf(NodeId member, List<StoreName> stores, List<NodeId> running) => _links.IsOlder(member)
-        ? FromReports(member, stores, running)
-        : _answers.GetValueOrDefault(member) ?? new Proof(member, [], []);
+    private Proof ProofOf(NodeId member) => _answers.GetValueOrDefault(member) ?? new Proof(member, [], []);
 
     private bool IsHeardByAny(List<NodeId> peers, NodeId voter) =>
         peers.Exists(peer => context.Links.Reports.FactsOf(peer) is { } facts && !facts.Unheard.Contains(voter));
 
     private bool HasAnswered(NodeId member, List<NodeId> running) => _answers.TryGetValue(member, out var proof)
         && running.TrueForAll(peer => peer == member || proof.From(peer) is not null);
-
-    /// <summary>A member of the last release counts unless it reports a problem.</summary>
-    private Proof FromReports(NodeId member, List<StoreName> stores, List<NodeId> running)
-    {
-        var reports = context.Links.Reports;
-        var unheard = reports.FactsOf(member)?.Unheard ?? [];
-        var copies =
-            from store in stores
-            let report = reports.ReportsOf(member).FirstOrDefault(report => report.Store == store.Text)
-            select new CopyProof(
-                store.Number, report?.Condition ?? StoreCondition.Ready, IsDiskFull: report?.IsDiskFull == true);
-        var links = running.ConvertAll(
-            peer => new LinkProof(peer, unheard.Contains(peer) ? LinkResult.Silent : LinkResult.Proved));
-        return new Proof(member, [.. copies], links);
-    }
 }

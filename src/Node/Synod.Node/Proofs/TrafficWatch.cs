@@ -66,7 +66,7 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
         }
         foreach (var member in voters.Union([self]))
         {
-            _links.SendIfKnown(member, new WaitNotice(store.Number));
+            _links.SendIfLinked(member, new WaitNotice(store.Number));
         }
     }
 

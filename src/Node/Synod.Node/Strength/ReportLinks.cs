@@ -85,8 +85,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
                 if (hasNews || areFactsDue || peer.MayLackEcho)
                 {
                     own ??= facts();
-                    var readable = proofs.IsCurrent(id) ? own : own with { Upkeep = UpkeepFacts.None };
-                    Send(id, new ReportPacket(unsound, readable, ReadClockFor(peer)));
+                    Send(id, new ReportPacket(unsound, own, ReadClockFor(peer)));
                 }
             }
             wasSound = unsound.Count == 0;

@@ -4,7 +4,7 @@ namespace Synod.Client.Etcd;
 
 /// <summary>The cluster of a server.</summary>
 /// <param name="Id">Clusters with equal settings share it; 0 if the server does not tell it.</param>
-/// <param name="Mark">Differs with each founding and restore; null for etcd and the release 0.4.0.</param>
+/// <param name="Mark">Differs with each founding and restore; null for etcd.</param>
 internal sealed record ClusterName(ulong Id, string? Mark)
 {
     public bool Contradicts(ClusterName other) => (Id != 0 && other.Id != 0 && Id != other.Id)

@@ -10,9 +10,7 @@ namespace Synod.Client.Keys;
 /// </summary>
 internal sealed class WatchContinuity(Requests requests, KeyRange range, long from)
 {
-    /// <summary>
-    /// Differs after a wipe, a restore and a recovery. Servers of etcd and of version 0.1.0 do not send it.
-    /// </summary>
+    /// <summary>Differs after a wipe, a restore and a recovery. etcd does not send it.</summary>
     private const string OriginHeader = "synod-origin";
 
     /// <summary>The origin of a server that belongs to no cluster yet.</summary>

@@ -6,8 +6,8 @@ using Synod.Client.Etcd;
 namespace Synod.Client.Scheduling;
 
 /// <summary>
-/// Reads the clocks of all members from the page <c>/time</c> of any one. etcd and Synod 0.4.0 lack that page, so each
-/// endpoint then gives its own clock in the Date header. A delay only makes a reading earlier.
+/// Reads the clocks of all members from the page <c>/time</c> of any one. etcd lacks that page, so each of its
+/// endpoints gives its own clock in the Date header. A delay only makes a reading earlier.
 /// </summary>
 internal sealed class ClusterClock(EtcdClient client) : IScheduleClock
 {

@@ -14,7 +14,7 @@ internal enum ChunkMessage : byte
 
     /// <summary>
     /// Asks whether an upload can still run. The lower half of the address is the id of a blob of the receiver, or the
-    /// upper half is the number of a peer to which it may have a link. Release 0.4.0 answers Missing for a peer.
+    /// upper half is the number of a peer to which it may have a link.
     /// </summary>
     FindUpload = 5,
 

@@ -69,8 +69,7 @@ internal sealed class StoreQuota(
     /// <param name="now">The time of the turn.</param>
     /// <param name="leads">Whether this node leads.</param>
     /// <param name="store">The store.</param>
-    /// <param name="hasPredecessor">Whether a peer runs 0.4.0, which only the alarm stops.</param>
-    public void Turn(Instant now, bool leads, OrderedStore store, bool hasPredecessor)
+    public void Turn(Instant now, bool leads, OrderedStore store)
     {
         var bytesMax = quota();
         if (bytesMax == long.MaxValue && totalBytesMax == long.MaxValue)
@@ -87,7 +86,7 @@ internal sealed class StoreQuota(
 
         Room = Judge(used, bytesMax, store);
         var keptBytes = Reserve.IsHalfUsed && !HasHistory(store) ? FreeableBytes(store) : 0;
-        Reserve.Turn(now, Room, size.TotalUsedBytes, hasPredecessor, keptBytes);
+        Reserve.Turn(now, Room, size.TotalUsedBytes, keptBytes);
         _compactingSince = Room != CommandRoom.Soon ? Instant.Never : Instant.Min(_compactingSince, now);
         IsPinned = Room == CommandRoom.Soon && store.HasWaste && !store.CanReclaim
             && (now - _compactingSince >= PinnedMax || used - bytesMax >= bytesMax / ExcessDivisor);

@@ -48,7 +48,7 @@ internal sealed class StoreReserve
     /// A compaction can free the <paramref name="keptBytes"/> only after further writes. They do not count, because a
     /// reserve that refuses these writes would never return.
     /// </remarks>
-    public void Turn(Instant now, CommandRoom room, long storeBytes, bool hasPredecessor, long keptBytes = 0)
+    public void Turn(Instant now, CommandRoom room, long storeBytes, long keptBytes = 0)
     {
         if (!_isFull)
         {
@@ -68,6 +68,6 @@ internal sealed class StoreReserve
         _storeBytes = storeBytes;
         _isFull = room == CommandRoom.None || (_isFull && room == CommandRoom.Soon);
         _isOpen = _isFull && UsedBytes - keptBytes < BytesMax;
-        NeedsAlarm = _isFull && (!_isOpen || hasPredecessor || now < _quietAt);
+        NeedsAlarm = _isFull && (!_isOpen || now < _quietAt);
     }
 }

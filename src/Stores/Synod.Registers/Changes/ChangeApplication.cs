@@ -137,10 +137,6 @@ internal sealed class ChangeApplication(
         return false;
     }
 
-    /// <summary>Whether a peer has answered a forwarded change without knowing its format.</summary>
-    public bool IsMisunderstood(ChangeStatus status, ReadOnlySpan<byte> outcome) =>
-        function is ValueChanges && status == ChangeStatus.Done && ValueAnswer.IsRedisError(outcome);
-
     /// <summary>Whether this node may propose the removal of a register with this value.</summary>
     public bool HasExpired(Instant now, ReadOnlySpan<byte> key, ulong hash, in Value value) =>
         ContentHead.TryRead(value.Span, out var head)

@@ -118,10 +118,6 @@ internal sealed class ChangeRounds
     public void TakeOutcome(
         NodeId from, ulong ticket, ulong sequence, ChangeStatus status, ReadOnlyMemory<byte> outcome)
     {
-        if (_application.IsMisunderstood(status, outcome.Span))
-        {
-            status = ChangeStatus.Declined;
-        }
         if (_table.Find(ticket) is { Stage: Stage.Forwarding } key && key.ForwardedTo == from
             && _forwarding.TakeOutcome(key, sequence, status, outcome))
         {

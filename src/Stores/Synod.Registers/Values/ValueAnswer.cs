@@ -42,15 +42,12 @@ internal readonly record struct ValueAnswer(ValueStatus Status, ulong Version = 
         _ => new(ValueStatus.OtherKind),
     };
 
-    /// <summary>Whether it is the error with which a server of 0.4.0 refuses every such change.</summary>
-    public static bool IsRedisError(ReadOnlySpan<byte> outcome) => outcome is [(byte)'-', ..];
-
     public static ValueAnswer Read(ReadOnlyMemory<byte> outcome)
     {
         var bytes = outcome.Span;
         if (bytes.Length < HeadBytes || (ValueStatus)bytes[0] is < ValueStatus.Done or > ValueStatus.Failed)
         {
-            return Of(IsRedisError(bytes) ? RegisterFailure.NotServing : RegisterFailure.Unknown);
+            return Of(RegisterFailure.Unknown);
         }
         var status = (ValueStatus)bytes[0];
         return status == ValueStatus.Failed

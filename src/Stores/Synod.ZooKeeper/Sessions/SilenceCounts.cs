@@ -3,7 +3,7 @@ namespace Synod.ZooKeeper.Sessions;
 /// <summary>
 /// The sessions that no leader renews before the log has the verdict <see cref="Verdict.Heard"/>. So each member can
 /// count their silence. The counts follow from the log and the local clock. They are neither in snapshots nor in the
-/// checksum, because members of 0.2.0 have none.
+/// checksum, because they differ between members.
 /// </summary>
 internal sealed class SilenceCounts
 {

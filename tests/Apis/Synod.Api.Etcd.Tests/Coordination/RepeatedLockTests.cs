@@ -28,8 +28,7 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
     private readonly CancellationTokenSource _givesUp = new();
 
     private OwnershipQueue Queue => new(
-        new StoreAccess(_node, Caller.Anonymous), new LeaseRenewals(_node, TimeProvider.System), new GrantedClaims(),
-        TimeProvider.System);
+        new StoreAccess(_node, Caller.Anonymous), new LeaseRenewals(_node, TimeProvider.System), TimeProvider.System);
 
     public async Task InitializeAsync()
     {
@@ -171,23 +170,6 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(GrpcCode.Aborted, (await entering).Code);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-    }
-
-    /// <summary>A member of 0.3.0 deletes the key of a cancelled call even if it has become the owner.</summary>
-    [Fact]
-    public async Task The_late_cleanup_of_an_old_member_does_not_release_the_lock_of_a_retry()
-    {
-        var first = await AcquireAsync(Mine);
-        var held = await AcquireAsync(Mine);
-
-        await Queue.Store.WriteAsync<TxnOutcome>(writer =>
-        {
-            writer.Txn(new TxnShape(1, 1, 0));
-            writer.Compare(LockQueue.Fence(first.Key.Span, first.CreateRevision, ComparisonTarget.ModRevision));
-            writer.DeleteRange(new DeleteOperation { Key = first.Key.Span });
-        });
-
-        Assert.Equal(held.CreateRevision, await OwnerAsync());
     }
 
     [Fact]

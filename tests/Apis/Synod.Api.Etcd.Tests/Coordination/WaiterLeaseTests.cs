@@ -43,7 +43,7 @@ public sealed class WaiterLeaseTests : IDisposable
         await PutAsync("wanted/1", "", Other);
         await PutAsync("taken/1", value, Other);
         var pauses = new Pauses();
-        var queue = new OwnershipQueue(Store, new LeaseRenewals(_node, TimeProvider.System), new(), pauses);
+        var queue = new OwnershipQueue(Store, new LeaseRenewals(_node, TimeProvider.System), pauses);
         var waiting = queue.AcquireAsync("wanted"u8.ToArray(), Mine, default, GrpcStatus.Cancelled, default);
         var endPause = await pauses.NextAsync();
         await PutAsync(key, value, Mine);

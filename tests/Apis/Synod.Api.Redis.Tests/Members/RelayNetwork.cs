@@ -33,9 +33,6 @@ internal sealed class RelayNetwork
 
     public ClientAdvice Advice { get; set; }
 
-    /// <summary>The level that new links show.</summary>
-    public uint Level { get; set; } = LinkLevel.Own;
-
     public List<string> Refusals { get; } = [];
 
     public MemberRelay this[int node] => _nodes[node].Relay;
@@ -56,9 +53,9 @@ internal sealed class RelayNetwork
             _isLinked[one, other] = _isLinked[other, one] = isUp;
             var kind = isUp ? PeerEventKind.LinkUp : PeerEventKind.LinkDown;
             _nodes[one].Events.Enqueue(
-                new PeerEvent(kind, IdOf(other), PeerLane.Bulk, default, default, null, FeatureLevel: Level));
+                new PeerEvent(kind, IdOf(other), PeerLane.Bulk, default, default, null, FeatureLevel: LinkLevel.Own));
             _nodes[other].Events.Enqueue(
-                new PeerEvent(kind, IdOf(one), PeerLane.Bulk, default, default, null, FeatureLevel: Level));
+                new PeerEvent(kind, IdOf(one), PeerLane.Bulk, default, default, null, FeatureLevel: LinkLevel.Own));
         }
     }
 

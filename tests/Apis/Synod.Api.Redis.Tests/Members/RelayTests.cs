@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Hosting.Relay;
 using Synod.Node.Stores.Registers.Relay;
 
@@ -50,12 +49,11 @@ public sealed class RelayTests
     }
 
     [Theory]
-    [InlineData(3, LinkLevel.Own, new[] { 1, 2, 3 })]
-    [InlineData(5, LinkLevel.Own, new[] { 1, 2, 3 })]
-    [InlineData(3, LinkLevel.Retired, new[] { Missed, Missed, 3 })]
-    public void Members_of_this_release_forward_messages_around_a_cut_link(int count, uint level, int[] events)
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Members_forward_messages_around_a_cut_link(int count)
     {
-        _network = new RelayNetwork(count) { Level = level };
+        _network = new RelayNetwork(count);
         _network.Restart(2);
         _network.ConnectAll();
         var receiver = Attach(2);
@@ -71,7 +69,7 @@ public sealed class RelayTests
         var direct = Send(0, 3);
         _network.Run(Long);
 
-        Assert.Equal(events, receiver.Events);
+        Assert.Equal([1, 2, 3], receiver.Events);
         Assert.Equal(count, ResultOf(direct).Answers.Count);
     }
 

@@ -68,19 +68,18 @@ public sealed class StoreReserveTests
     }
 
     [Theory]
-    [InlineData(1, false, false)]
-    [InlineData(1, true, true)]
-    [InlineData(3, false, true)]
-    public void The_alarm_stops_members_that_take_no_report(int dataAtSeconds, bool hasPredecessor, bool needsAlarm)
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public void The_alarm_stops_members_that_take_no_report(int dataAtSeconds, bool needsAlarm)
     {
         var reserve = new StoreReserve();
         var start = default(Instant);
-        reserve.Turn(start, CommandRoom.None, 1, hasPredecessor);
+        reserve.Turn(start, CommandRoom.None, 1);
         reserve.BeforeCommand(WholeNode.PutOf(1).Command.Span);
-        reserve.Turn(start + TimeSpan.FromSeconds(dataAtSeconds), CommandRoom.None, 1 << 30, hasPredecessor);
+        reserve.Turn(start + TimeSpan.FromSeconds(dataAtSeconds), CommandRoom.None, 1 << 30);
         Assert.Equal(needsAlarm, reserve.NeedsAlarm);
 
-        reserve.Turn(start + TimeSpan.FromSeconds(9), CommandRoom.None, 1 << 30, hasPredecessor: false);
+        reserve.Turn(start + TimeSpan.FromSeconds(9), CommandRoom.None, 1 << 30);
         Assert.False(reserve.NeedsAlarm);
         Assert.True(reserve.IsOpen);
     }

@@ -7,13 +7,8 @@ namespace Synod.Engine.Tests.Membership;
 
 public sealed class ChangeProgressTests
 {
-    /// <summary>A link takes frames as soon as it is open, which can be before the core has taken its event.</summary>
-    [Theory]
-    [InlineData(null, false)]
-    [InlineData(LinkLevel.Retired, false)]
-    [InlineData(LinkLevel.Predecessor, true)]
-    [InlineData(LinkLevel.Own, true)]
-    public void Only_a_peer_of_this_release_gets_the_report_of_a_group_without_a_leader(uint? level, bool isSent)
+    [Fact]
+    public void The_other_members_get_the_report_of_a_group_without_a_leader()
     {
         var founded = Lists.Founded(3);
         var list = founded.With(founded.Find(new NodeId(3))! with { Role = MemberRole.Leaving });
@@ -21,16 +16,10 @@ public sealed class ChangeProgressTests
         var (board, links) = (new MemberBoard(static () => { }), new OpenLinks());
         new MemberBoard(static () => { }).Follow(board, group: 1);
         var progress = new ChangeProgress(options, board, links);
-        progress.LinkUp(new NodeId(2), LinkLevel.Own);
-        progress.LinkDown(new NodeId(2));
-        if (level is not null)
-        {
-            progress.LinkUp(new NodeId(2), level.Value);
-        }
 
         progress.Send(default, list);
 
-        Assert.Equal(isSent ? [MemberListMessage.LeaderlessGroup] : [], links.Sent);
+        Assert.Equal([MemberListMessage.LeaderlessGroup, MemberListMessage.LeaderlessGroup], links.Sent);
     }
 
     private sealed class OpenLinks : IPeers

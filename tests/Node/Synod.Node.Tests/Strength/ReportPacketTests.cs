@@ -39,7 +39,7 @@ public sealed class ReportPacketTests
         Assert.Equivalent(Whole, ReportPacket.Read(Whole.Write()), strict: true);
 
     [Fact]
-    public void A_report_without_upkeep_has_the_topic_of_the_last_release() =>
+    public void A_report_without_upkeep_has_the_shorter_topic() =>
         Assert.Equal(9, (Whole with { Facts = new() }).Write().Span[1]);
 
     /// <summary>An exception would stop the thread of the links, or that of the reports.</summary>

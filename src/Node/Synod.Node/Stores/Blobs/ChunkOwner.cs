@@ -28,7 +28,7 @@ internal sealed class ChunkOwner(Machine machine, string root)
             .Any(name => IsMark(name) || files.FilesIn(Path.Combine(chunks, name)) is [_, ..]);
     }
 
-    /// <summary>Call it before the chunks are opened. Those of the release 0.3.0 have no mark, and stay.</summary>
+    /// <summary>Call it before the chunks are opened. Those from before format 7 have no mark, and stay.</summary>
     /// <param name="directory">The identity of the data directory.</param>
     /// <param name="list">The members of its cluster; null before the founding.</param>
     /// <param name="log">Gets the new place.</param>

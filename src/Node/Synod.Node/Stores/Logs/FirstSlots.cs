@@ -97,12 +97,11 @@ internal sealed class FirstSlots(NodeSetup setup, ClusterInquiry inquiry)
 
     private static bool IsUnderstood(InquiryAnswer answer) => answer.Bytes.Span.StartsWith(Question);
 
-    /// <summary>A member of 0.4.0 answers with its cluster, and founds only empty logs.</summary>
     private static Slot? SlotIn(InquiryAnswer answer)
     {
         if (!IsUnderstood(answer))
         {
-            return answer.Report is null ? null : Slot.Zero;
+            return null;
         }
         var text = answer.Bytes.Span[Question.Length..];
         return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

@@ -17,8 +17,6 @@ namespace Synod.Node.Stores.Registers.Calls;
 /// <param name="seed">A random number. Otherwise a late packet could match one from after a restart.</param>
 internal sealed class CallLinks(IPeers links, Func<IRegisterNode?> voter, TimeProvider time, ulong seed) : IPeers
 {
-    private const uint LinkLevelMin = 10;
-
     private readonly Dictionary<NodeId, (ulong Session, ulong LastTicket)> _callers = [];
     private ulong _session = seed / 2;
 
@@ -36,7 +34,7 @@ internal sealed class CallLinks(IPeers links, Func<IRegisterNode?> voter, TimePr
         {
             if (e is { Kind: not PeerEventKind.Frame, Lane: PeerLane.Data })
             {
-                SetLink(e.From, e is { Kind: PeerEventKind.LinkUp, FeatureLevel: >= LinkLevelMin });
+                SetLink(e.From, e.Kind == PeerEventKind.LinkUp);
             }
             if (PacketStart.KindOf(e.Frame.Span) != PacketKind.RegisterCall)
             {

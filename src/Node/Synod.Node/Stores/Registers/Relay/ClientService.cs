@@ -89,7 +89,7 @@ internal sealed class ClientService(StoreContext context)
         {
             if (!ranking.Serves(voter) && AreOthersQuick(voter) && ranking.HasWideLinesBeside(voter))
             {
-                context.Links.Proofs.SendIfKnown(voter, new ReliefNotice());
+                context.Links.Proofs.SendIfLinked(voter, new ReliefNotice());
             }
         }
 

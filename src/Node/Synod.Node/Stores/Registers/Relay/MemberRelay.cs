@@ -130,7 +130,6 @@ internal sealed class MemberRelay : IMemberRelay
         if (e.Kind != PeerEventKind.Frame)
         {
             peer.IsLinked = e.Kind == PeerEventKind.LinkUp;
-            peer.CanForward = e.FeatureLevel > LinkLevel.Retired;
             (peer.IsLate, _statusAt) = (false, now);
             _calls.LinkDown(peer);
             Lose(now, peer);

@@ -20,7 +20,7 @@ internal sealed class RelayForwarding(RelayEnvironment host, List<RelayPeer> pee
             if (voter != host.Self && !peers.Exists(peer => peer.Id == voter && peer.Status is not null))
             {
                 var request = new RelayItem(RelayItemKind.Unheard, 0, voter.Number, default);
-                peers.FindAll(peer => peer.CanForward && peer.Id != voter).ForEach(peer => peer.Add(request));
+                peers.FindAll(peer => peer.IsLinked && peer.Id != voter).ForEach(peer => peer.Add(request));
             }
         }
     }
@@ -38,8 +38,7 @@ internal sealed class RelayForwarding(RelayEnvironment host, List<RelayPeer> pee
     {
         foreach (var (from, to, _) in _routes)
         {
-            // The asker can have restarted with the last release.
-            if (from == sender && to.CanForward)
+            if (from == sender && to.IsLinked)
             {
                 to.Add(message with { Kind = RelayItemKind.Forwarded, Origin = sender.Run });
             }

@@ -16,9 +16,6 @@ internal sealed class RelayPeer(NodeId id, IPeers links, ulong ownRun)
 
     public bool IsLinked { get; set; }
 
-    /// <summary>Whether its release knows <see cref="RelayItemKind.Unheard"/>.</summary>
-    public bool CanForward { get; set; }
-
     /// <summary>Its last status on this link; null if there is none, or if the peer has become silent.</summary>
     public RelayItem? Status { get; set; }
 
