@@ -53,10 +53,6 @@ public enum MessageKind : byte
 
     /// <summary><see cref="Multi.TransferLeadership"/>.</summary>
     TransferLeadership = 17,
-
-    /// <summary>The former name of <see cref="TransferLeadership"/>.</summary>
-    [Obsolete("Use TransferLeadership.")]
-    HandOver = TransferLeadership,
 }
 
 /// <summary>

@@ -79,10 +79,6 @@ public enum ReplicaEventKind
     /// </summary>
     LeadershipTransferred,
 
-    /// <summary>The former name of <see cref="LeadershipTransferred"/>.</summary>
-    [Obsolete("Use LeadershipTransferred.")]
-    LeadershipHandedOver = LeadershipTransferred,
-
     /// <summary>This node follows the leader of the ballot.</summary>
     FollowingLeader,
 
@@ -95,19 +91,11 @@ public enum ReplicaEventKind
     /// </summary>
     InvalidMessageDropped,
 
-    /// <summary>The former name of <see cref="InvalidMessageDropped"/>.</summary>
-    [Obsolete("Use InvalidMessageDropped.")]
-    StrangeMessageDropped = InvalidMessageDropped,
-
     /// <summary>
     /// A peer reported chosen slots that no connected member delivers. Its reports are ignored until it delivers a
     /// decree. The event has no node if that peer is no longer connected.
     /// </summary>
     ChosenReportForgotten,
-
-    /// <summary>The former name of <see cref="ChosenReportForgotten"/>.</summary>
-    [Obsolete("Use ChosenReportForgotten.")]
-    ClaimForgotten = ChosenReportForgotten,
 
     /// <summary>
     /// A peer sent another decree than this node has, for a chosen slot or under the same ballot. One of the two
@@ -192,10 +180,6 @@ public sealed class ReplicaOutput
 
     /// <summary>The LeadershipTransfers.</summary>
     public List<TransferLeadership> LeadershipTransfers { get; } = [];
-
-    /// <summary>A copy of <see cref="LeadershipTransfers"/>, with the same indexes.</summary>
-    [Obsolete("Use LeadershipTransfers.")]
-    public List<HandOver> HandOvers => LeadershipTransfers.ConvertAll(static message => new HandOver(message.Ballot));
 
     /// <summary>The Forwards.</summary>
     public List<Forward> Forwards { get; } = [];
