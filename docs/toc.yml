@@ -120,7 +120,7 @@
     - href: decisions/0010-keys-that-need-no-order-are-registers.md
     - href: decisions/0011-zeromq-uses-libzmq-between-members-but-not-for-clients.md
     - href: decisions/0012-while-members-change-registers-ask-the-old-and-the-new-ones.md
-    - href: decisions/0013-each-layer-is-a-package.md
+    - href: decisions/0013-twelve-packages-carry-all-layers.md
     - href: decisions/0015-objects-of-csharp-programs-are-stored-as-pickles-with-json-inside.md
     - href: decisions/0016-a-decree-ends-its-configuration.md
     - href: decisions/0017-rights-are-checked-in-the-order-of-the-log.md

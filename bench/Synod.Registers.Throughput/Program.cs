@@ -5,7 +5,8 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
+using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Registers.Requests;
 

@@ -17,7 +17,7 @@ public sealed class LargeRequestTests(ITestOutputHelper output)
 
     public static readonly string[] Flags = [$"--max-request-bytes={RequestBytesMax}"];
 
-    public static PutRequest LargePut(string key)
+    internal static PutRequest LargePut(string key)
     {
         var value = new byte[RequestBytesMax - 100];
         new Random(1).NextBytes(value);

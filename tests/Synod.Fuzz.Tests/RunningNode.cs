@@ -7,7 +7,7 @@ using Synod.Api.Zeo.Databases;
 using Synod.Blobs;
 using Synod.Fuzz.Nodes;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 
 namespace Synod.Fuzz.Tests;
 

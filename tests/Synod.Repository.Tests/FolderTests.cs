@@ -39,7 +39,6 @@ public sealed partial class FolderTests
 
     /// <summary>These parts could be projects of their own, and keep that border (decision 0013).</summary>
     [Theory]
-    [InlineData("Core/Synod.Contracts", "Typed", "Typed")]
     [InlineData("Core/Synod.Engine", "Discovery", "Discovery")]
     [InlineData("Core/Synod.Engine", "Lifecycle", "Lifecycle Membership Proofs")]
     public void Only_some_folders_of_a_project_name_a_namespace(string project, string name, string folders)
@@ -48,6 +47,22 @@ public sealed partial class FolderTests
                     where Regex.IsMatch(CodeOf(file), $@"\b{Regex.Escape(name)}[.;]")
                     select file.Split('/')[3];
         Assert.Equal(folders.Split(' '), users.Distinct().Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>A public type keeps its namespace when its file moves (decision 0013).</summary>
+    [Fact]
+    public void An_internal_type_has_the_namespace_of_its_folder()
+    {
+        var wrong = from project in ProjectFile.In("src").Concat(ProjectFile.In("tools"))
+                    let folder = project.FilePath[..project.FilePath.LastIndexOf('/')]
+                    from file in Repository.Files(folder, ".cs")
+                    let text = Repository.Read(file)
+                    let expected = project.RootNamespace + file[folder.Length..file.LastIndexOf('/')].Replace('/', '.')
+                    where text.Contains("\ninternal ", StringComparison.Ordinal)
+                        && !text.Contains("\npublic ", StringComparison.Ordinal)
+                        && !text.Contains($"namespace {expected};", StringComparison.Ordinal)
+                    select file;
+        Assert.Empty(wrong);
     }
 
     [Fact]

@@ -6,6 +6,8 @@ public sealed class LayerTests
     private static readonly Dictionary<string, int> Layers = new()
     {
         ["Synod.Paxos"] = 0,
+        ["Synod.Primitives"] = 0,
+        ["Synod.Coordination"] = 0,
         ["Synod.Paxos.Durable"] = 1,
         ["Synod.Contracts"] = 1,
         ["Synod.Protocol.Etcd"] = 1,
@@ -13,7 +15,7 @@ public sealed class LayerTests
         ["Synod.KeyValue"] = 4,
         ["Synod.Storage"] = 2,
         ["Synod.Transport"] = 2,
-        ["Synod.Transport.ZeroMq"] = 2,
+        ["Synod.Transport.ZeroMq"] = 3,
         ["Synod.Engine"] = 3,
         ["Synod.Registers"] = 3,
         ["Synod.Blobs"] = 4,
@@ -45,6 +47,7 @@ public sealed class LayerTests
     private static readonly Dictionary<string, string> Impure = new()
     {
         ["Synod.Protocol.Etcd"] = "generated messages, which override GetHashCode",
+        ["Synod.Primitives"] = "reads files and clocks",
         ["Synod.Paxos.Durable"] = "contains the real disks",
         ["Synod.Storage"] = "contains the real file system beside the pure recovery table",
         ["Synod.Transport"] = "contains the sockets",
@@ -99,6 +102,10 @@ public sealed class LayerTests
     }
 
     [Fact]
+    public void No_project_compiles_the_file_of_another() =>
+        Assert.Empty(Projects.SelectMany(project => project.LinkedSources));
+
+    [Fact]
     public void Only_the_server_is_outside_the_groups() =>
         Assert.Equal("Synod.Server", Assert.Single(Projects, project => !Groups.Contains(project.Group)).Name);
 
@@ -151,7 +158,9 @@ public sealed class LayerTests
     {
         var tests = ProjectFile.In("tests");
         // WebAssembly runs only in a browser, where the tests of the console use it.
-        foreach (var project in Projects.Concat(Tools).Where(project => project.Name != "Synod.Explorer.Browser"))
+        // The two small shared projects are tested through the projects that use them.
+        string[] without = ["Synod.Explorer.Browser", "Synod.Coordination", "Synod.Primitives"];
+        foreach (var project in Projects.Concat(Tools).Where(project => !without.Contains(project.Name)))
         {
             var mirror = Assert.Single(tests, test => test.Name == project.Name + ".Tests");
             Assert.Contains(project.Name, mirror.References);

@@ -28,6 +28,16 @@ internal sealed class ProjectFile
     /// <summary>Whether the ban list is on.</summary>
     public bool IsPure => Property("SynodPure") == "true";
 
+    public bool IsPackable => Property("IsPackable") == "true";
+
+    public bool HasPublicTypes => IsPackable || Property("HasPublicTypes") == "true";
+
+    public string RootNamespace => Property("RootNamespace") ?? Name;
+
+    /// <summary>The source files that it compiles from outside its folder.</summary>
+    public IEnumerable<string> LinkedSources => _document.Descendants("Compile")
+        .Select(static item => item.Attribute("Include")?.Value).OfType<string>();
+
     /// <summary>Names of the projects it references.</summary>
     public IReadOnlyList<string> References =>
     [

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Reflection;
 
 namespace Synod.Repository.Tests;
@@ -8,32 +7,25 @@ namespace Synod.Repository.Tests;
 /// </summary>
 public sealed class PublicApiTests
 {
-    private static readonly string[] ForUsers =
+    /// <summary>The libraries that reach users, in their own package or inside another one.</summary>
+    private static readonly ProjectFile[] Libraries =
     [
-        "Synod.Paxos", "Synod.Aspire.Hosting", "Synod.Client", "Synod.Client.ZeroMq", "Synod.DistributedLock",
-        "Synod.Embedding", "Synod.Objects.Client", "Synod.Objects.Embedding", "Synod.Orleans",
+        .. ProjectFile.In("src").Where(static project => project.Name != "Synod.Server"),
+        .. ProjectFile.In("tools").Where(static project => project.IsPackable),
     ];
 
-    public static TheoryData<string> Approved => [.. ForUsers, "Synod.Contracts"];
+    public static TheoryData<string> Approved =>
+        [.. Libraries.Where(static project => project.HasPublicTypes).Select(static project => project.Name)];
 
     [Theory]
     [MemberData(nameof(Approved))]
     public void The_public_API_is_the_approved_one(string assembly) =>
         Approval.Check($"tests/PublicApi/{assembly}.txt", PublicApi.Of(Assembly.Load(assembly)));
 
-    /// <summary>The messages in <c>Synod.Protocol.Etcd</c> are generated, so they cannot get the attribute.</summary>
     [Fact]
-    public void IntelliSense_shows_only_the_approved_types_of_the_inner_layers()
-    {
-        var shown = from project in ProjectFile.In("src")
-                    where !ForUsers.Contains(project.Name)
-                        && project.Name is not ("Synod.Server" or "Synod.Protocol.Etcd")
-                    from type in Assembly.Load(project.Name).GetExportedTypes()
-                    where !type.IsNested
-                        && type.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never
-                    select type.FullName + "\n";
-        Approval.Check("tests/PublicApi/inner-types.txt", string.Concat(shown.Order(StringComparer.Ordinal)));
-    }
+    public void The_other_libraries_have_no_public_type() => Assert.Empty(
+        Libraries.Where(static project => !project.HasPublicTypes)
+            .SelectMany(static project => Assembly.Load(project.Name).GetExportedTypes()));
 
     [Fact]
     public void A_changed_member_is_shown_with_its_type_and_the_command_that_approves_it()

@@ -1,6 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
 using Synod.Server.Serving;

@@ -3,6 +3,7 @@ using Synod.Api.Redis;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Zeo.Tests;
 using Synod.Hosting;
+using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Registers.Requests;
 using Synod.Server.CommandLine;

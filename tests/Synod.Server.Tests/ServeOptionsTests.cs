@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Server.Serving;
 using Synod.Server.Serving.Apis;
 

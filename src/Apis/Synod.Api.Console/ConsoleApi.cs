@@ -12,8 +12,7 @@ namespace Synod.Api.Console;
 /// Serves the console at <c>/</c>, the explorer at <c>/learn</c>, and <c>/backup</c>. It changes no data: the pages
 /// read and write keys through the JSON gateway, which checks origins and rights.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsoleApi : IHttpApi
+internal sealed class ConsoleApi : IHttpApi
 {
     private const string Policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; object-src 'none'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

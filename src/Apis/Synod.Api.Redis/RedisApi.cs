@@ -11,8 +11,8 @@ using Synod.Hosting.Channels;
 using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
-using Synod.Hosting.Relay;
 using Synod.Hosting.Serving;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Registers;
 using Synod.Transport.Tls;
 
@@ -22,8 +22,7 @@ namespace Synod.Api.Redis;
 /// Serves Redis clients from registers. The registers must use <see cref="Changes.RedisChanges"/>. Add the API to an
 /// <see cref="HttpHost"/>, which listens for it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RedisApi : IConnectionApi
+internal sealed class RedisApi : IConnectionApi
 {
     /// <summary>Room for the buffers of a few of the longest commands or values.</summary>
     private const long ShareBytesMin = 8 << 20;

@@ -1,12 +1,11 @@
-using Synod.Hosting.Relay;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis;
 
 /// <summary>Addresses and limits of a <see cref="RedisApi"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RedisApiOptions
+internal sealed record RedisApiOptions
 {
     /// <summary>The default of <see cref="ScriptStepsMax"/>, and its lowest value.</summary>
     public const int ScriptStepsLowest = Changes.WorkBudget.StepsMax;

@@ -17,8 +17,7 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.S3;
 
 /// <summary>Serves S3 clients. The bucket is the start of the host name, or the first segment of the path.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class S3Api : IDedicatedHttpApi
+internal sealed class S3Api : IDedicatedHttpApi
 {
     /// <summary>The memory of one large upload or download.</summary>
     private const int TransferBytes = (BlobUpload.ChunksInFlightMax + 2) * ChunkId.ContentBytesMax;

@@ -16,8 +16,7 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.Zeo;
 
 /// <summary>Serves the clients of ZEO, so that applications with ZODB use a replicated database without a change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ZeoApi : IConnectionApi
+internal sealed class ZeoApi : IConnectionApi
 {
     private readonly IReadOnlyList<ZeoDatabase> _databases;
     private readonly IReadOnlyDictionary<string, StateMachineNode> _groups;

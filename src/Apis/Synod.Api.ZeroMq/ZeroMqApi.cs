@@ -22,8 +22,7 @@ namespace Synod.Api.ZeroMq;
 /// the same address. The protocol is in <c>docs/protocols/zeromq-clients.md</c>. Add the API to an
 /// <see cref="HttpHost"/>, which listens for it. It implements ZMTP 3.0 itself and does not need libzmq.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ZeroMqApi : IConnectionApi
+internal sealed class ZeroMqApi : IConnectionApi
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 

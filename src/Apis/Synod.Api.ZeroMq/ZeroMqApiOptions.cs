@@ -3,8 +3,7 @@ using Synod.Hosting.Serving;
 namespace Synod.Api.ZeroMq;
 
 /// <summary>Addresses and limits of a <see cref="ZeroMqApi"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ZeroMqApiOptions
+internal sealed record ZeroMqApiOptions
 {
     /// <summary>
     /// Where to listen: <c>tcp://host:port</c>, where the host is an IP address or <c>localhost</c>, or

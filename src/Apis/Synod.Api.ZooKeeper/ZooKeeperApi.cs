@@ -13,8 +13,7 @@ using Synod.ZooKeeper;
 namespace Synod.Api.ZooKeeper;
 
 /// <summary>Serves the clients of ZooKeeper from a <see cref="ZooKeeperStore"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ZooKeeperApi : IConnectionApi
+internal sealed class ZooKeeperApi : IConnectionApi
 {
     /// <summary>Room for the longest usual request, so that all APIs fit into a small node.</summary>
     private const long ShareBytesMin = 1 << 20;

@@ -1,11 +1,10 @@
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.ZooKeeper.Protocol;
 
 namespace Synod.Api.ZooKeeper;
 
 /// <summary>The settings of one member for ZooKeeper clients. They can differ between members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ZooKeeperOptions
+internal sealed record ZooKeeperOptions
 {
     /// <summary>The least <see cref="RequestBytesMax"/>. Clients need room for their passwords.</summary>
     public const int RequestBytesLeast = 1024;

@@ -1,15 +1,14 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using Synod.Hosting;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
+using Synod.Node.Stores.Groups;
 using Synod.Paxos;
 using Synod.ZooKeeper;
 
 namespace Synod.Api.ZooKeeper;
 
 /// <summary>The tree of one node. Add its <see cref="Group"/> to the node, and a <see cref="ZooKeeperApi"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ZooKeeperStore
+internal sealed class ZooKeeperStore
 {
     /// <summary>The object store and the registers have the higher numbers.</summary>
     private const uint GroupNumber = 60;

@@ -6,8 +6,7 @@ namespace Synod.Contracts;
 /// The random identity of one data directory, drawn when the directory is created. A node that returns with another
 /// identity has lost its data, and with it its promises. Its peers refuse it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DataIdentity(UInt128 Bits)
+internal readonly record struct DataIdentity(UInt128 Bits)
 {
     /// <summary>No identity.</summary>
     public static DataIdentity None => default;

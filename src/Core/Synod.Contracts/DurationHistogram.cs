@@ -4,8 +4,7 @@ namespace Synod.Contracts;
 /// Counts durations in buckets, for metrics. Any thread may record and read. Recording takes no lock and allocates
 /// nothing. A reader can see a duration in its bucket before <see cref="Sum"/> includes it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DurationHistogram
+internal sealed class DurationHistogram
 {
     private readonly double[] _bounds;
     private readonly long[] _counts;

@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Contracts;
 
 /// <summary>The peer links of a node, with the methods that only its host calls.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerLinks : IPeers, IAsyncDisposable
+internal interface IPeerLinks : IPeers, IAsyncDisposable
 {
     /// <summary>Opens the addresses to listen on and starts to connect to the peers.</summary>
     void Start();

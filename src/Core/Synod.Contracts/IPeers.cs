@@ -6,8 +6,7 @@ namespace Synod.Contracts;
 /// One of the three connections between two members, the most urgent first. They are separate so that a snapshot cannot
 /// delay a heartbeat.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PeerLane : byte
+internal enum PeerLane : byte
 {
     /// <summary>Heartbeats, Prepare, read confirmations.</summary>
     Control = 0,
@@ -20,8 +19,7 @@ public enum PeerLane : byte
 }
 
 /// <summary>What happened on a link.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PeerEventKind
+internal enum PeerEventKind
 {
     /// <summary>A complete frame arrived.</summary>
     Frame,
@@ -45,8 +43,7 @@ public enum PeerEventKind
 /// <param name="Reason">In a LinkDown: the reason, for the log.</param>
 /// <param name="Incarnation">In a LinkUp: the incarnation that the peer claims.</param>
 /// <param name="FeatureLevel">In a LinkUp: the peer's <see cref="LinkLevel"/>; 0 if it is unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerEvent(
+internal readonly record struct PeerEvent(
     PeerEventKind Kind, NodeId From, PeerLane Lane, ReadOnlyMemory<byte> Frame, DataIdentity Identity, string? Reason,
     uint Incarnation = 0, uint FeatureLevel = 0);
 
@@ -54,8 +51,7 @@ public readonly record struct PeerEvent(
 /// Links to all other members. Sending never blocks: a frame is dropped if the link is down or the peer's bounded queue
 /// is full. There are no callbacks: the owner polls for events.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeers
+internal interface IPeers
 {
     /// <summary>Queues a copy of the frame. Returns false if the frame was dropped.</summary>
     bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame);

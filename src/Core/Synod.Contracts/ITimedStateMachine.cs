@@ -4,7 +4,7 @@ namespace Synod.Contracts;
 /// A state machine that had a clock in data directory format 1. The clock was the sum of the times in all decrees. Such
 /// a state machine must apply the old commands with the old clock, because other members may have done so already.
 /// </summary>
-public interface ITimedStateMachine
+internal interface ITimedStateMachine
 {
     /// <summary>
     /// The clock in microseconds. It is set before each command of format 1. It is null from the first decree of a

@@ -4,8 +4,7 @@ namespace Synod.Contracts;
 /// The levels of the handshake. A level says which packets a process understands. A release runs only beside its
 /// predecessor (decision 0095), so every connected peer has at least the level <see cref="Predecessor"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LinkLevel
+internal static class LinkLevel
 {
     /// <summary>The level of the last release. The handshake refuses a peer with a lower one.</summary>
     public const uint Predecessor = 10;

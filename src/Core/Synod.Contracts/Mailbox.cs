@@ -11,8 +11,7 @@ namespace Synod.Contracts;
 /// <param name="wake">
 /// Called after each accepted item. It wakes the receiver's thread, or notifies the scheduler of a simulation.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Mailbox<T>(int limit, Action wake)
+internal sealed class Mailbox<T>(int limit, Action wake)
 {
     private readonly ConcurrentQueue<T> _queue = new();
     private int _count;

@@ -6,8 +6,7 @@ namespace Synod.Contracts;
 /// <summary>
 /// The identity of this node, and the limits of its peer links that are the same for every transport.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PeerLinkOptions
+internal abstract record PeerLinkOptions
 {
     private const int MiB = 1024 * 1024;
 

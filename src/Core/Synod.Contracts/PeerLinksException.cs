@@ -1,5 +1,4 @@
 namespace Synod.Contracts;
 
 /// <summary>A transport cannot open its links. The message is one line with the remedy.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class PeerLinksException(string message, Exception? cause = null) : Exception(message, cause);
+internal abstract class PeerLinksException(string message, Exception? cause = null) : Exception(message, cause);

@@ -4,5 +4,4 @@ namespace Synod.Contracts;
 /// <param name="BytesSent">Bytes sent to the peer.</param>
 /// <param name="BytesReceived">Bytes received from the peer.</param>
 /// <param name="FramesDropped">Frames that were dropped because the link was down or its queue was full.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerTraffic(long BytesSent, long BytesReceived, long FramesDropped);
+internal readonly record struct PeerTraffic(long BytesSent, long BytesReceived, long FramesDropped);

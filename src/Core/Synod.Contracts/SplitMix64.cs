@@ -4,8 +4,7 @@ namespace Synod.Contracts;
 /// The random generator SplitMix64 (Steele, Lea, Flood 2014). The same seed gives the same numbers on every machine. It
 /// must not generate secrets, because its numbers are predictable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SplitMix64(ulong seed)
+internal sealed class SplitMix64(ulong seed)
 {
     private ulong _state = seed;
 

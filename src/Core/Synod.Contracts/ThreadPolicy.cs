@@ -4,8 +4,7 @@ namespace Synod.Contracts;
 /// When a thread that has an input also does the next step <em>inline</em>, instead of waking another thread. Such a
 /// thread serves many sockets, so long work would delay heartbeats. See docs/internals/threads.md.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ThreadPolicy
+internal static class ThreadPolicy
 {
     /// <summary>The most received bytes that are parsed inline, and the longest value that is sent inline.</summary>
     public const int BytesMax = 2048;

@@ -8,8 +8,7 @@ namespace Synod.Engine;
 /// <summary>
 /// Gets the events of a node, for logs and metrics. The node's actors call it, so it must be short and must not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INodeObserver
+internal interface INodeObserver
 {
     /// <summary>Leadership changed, or an invalid message was dropped.</summary>
     void Replica(in ReplicaEvent e);

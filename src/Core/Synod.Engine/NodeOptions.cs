@@ -10,8 +10,7 @@ namespace Synod.Engine;
 /// <param name="Id">Its number. Names are in ordinal order, and the first has number 1.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="PeerUrls">The addresses for other members.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InitialMember(NodeId Id, string Name, IReadOnlyList<string> PeerUrls)
+internal sealed record InitialMember(NodeId Id, string Name, IReadOnlyList<string> PeerUrls)
 {
     /// <summary>The id that clients see; null to derive it from the cluster and the name.</summary>
     public ulong? PublicId { get; init; }
@@ -23,8 +22,7 @@ public sealed record InitialMember(NodeId Id, string Name, IReadOnlyList<string>
 }
 
 /// <summary>Identity and limits of a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record NodeOptions
+internal record NodeOptions
 {
     /// <summary>This node.</summary>
     public required NodeId Self { get; init; }

@@ -12,7 +12,7 @@ namespace Synod.Engine;
 /// <param name="AppliedUpTo">All slots up to here are applied.</param>
 /// <param name="Serving">The node accepts requests: it belongs to a cluster and has no fault.</param>
 /// <param name="Fault">Why the node stopped, or null.</param>
-public sealed record NodeStatus(
+internal sealed record NodeStatus(
     NodeId Self, NodeId Leader, Ballot Ballot, Slot ChosenUpTo, Slot AppliedUpTo, bool Serving, string? Fault)
 {
     /// <summary>
@@ -36,8 +36,7 @@ public sealed record NodeStatus(
 /// <param name="Name">Its name.</param>
 /// <param name="PeerUrls">The addresses for other members.</param>
 /// <param name="ClientUrls">The addresses for clients; empty until the member has announced them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Member(
+internal sealed record Member(
     NodeId Id, ulong PublicId, string Name, IReadOnlyList<string> PeerUrls, IReadOnlyList<string> ClientUrls)
 {
     /// <summary>Whether the member counts in no quorum.</summary>

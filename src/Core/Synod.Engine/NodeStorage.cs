@@ -5,6 +5,7 @@ using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;

@@ -4,8 +4,7 @@ namespace Synod.Engine;
 /// <param name="Core">Wakes the core actor.</param>
 /// <param name="Journal">Wakes the journal actor.</param>
 /// <param name="Apply">Wakes the apply actor.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeWakes(Action Core, Action Journal, Action Apply)
+internal sealed record NodeWakes(Action Core, Action Journal, Action Apply)
 {
     /// <summary>
     /// Wakes the core actor for a client's request. It may wait briefly, so that the core takes several requests in one

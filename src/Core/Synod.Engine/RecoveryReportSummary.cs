@@ -8,6 +8,5 @@ namespace Synod.Engine;
 /// <param name="TailWasCut">Whether an interrupted write was discarded. It was never acknowledged.</param>
 /// <param name="ChosenUpTo">The chosen prefix.</param>
 /// <param name="Promised">The highest promise.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveryReportSummary(
+internal sealed record RecoveryReportSummary(
     ulong Records, ulong Rewritten, bool TailWasCut, Slot ChosenUpTo, Ballot Promised);

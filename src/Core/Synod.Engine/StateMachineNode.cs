@@ -6,6 +6,7 @@ using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
@@ -20,8 +21,7 @@ namespace Synod.Engine;
 /// <param name="Observer">Gets events for logs and metrics.</param>
 /// <param name="Seed">A random number that is different for each start of each node.</param>
 /// <param name="Wakes">Wake the actors.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeEnvironment(
+internal sealed record NodeEnvironment(
     DataDirectory Directory, JournalOptions Journal, IPeers Peers, INodeObserver Observer, ulong Seed, NodeWakes Wakes);
 
 /// <summary>
@@ -33,7 +33,7 @@ public sealed record NodeEnvironment(
 /// The order of calls is: constructor, <c>OpenJournal</c>, steps of the opening until it is complete,
 /// <see cref="Start"/>, turns. Clients may submit requests from any thread at any time; each request ends exactly once.
 /// </remarks>
-public sealed class StateMachineNode : IServiceHost
+internal sealed class StateMachineNode : IServiceHost
 {
     private readonly NodeContext _node;
     private readonly NodeQueues _queues;

@@ -6,8 +6,7 @@ using Synod.Paxos;
 namespace Synod.Engine;
 
 /// <summary>Whether a state machine has room for commands that take space.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CommandRoom
+internal enum CommandRoom
 {
     /// <summary>Commands are accepted.</summary>
     Enough,
@@ -20,8 +19,7 @@ public enum CommandRoom
 }
 
 /// <summary>What a <see cref="StateMachineService"/> may ask of its node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IServiceHost
+internal interface IServiceHost
 {
     /// <summary>A recent picture of the node.</summary>
     NodeStatus Status { get; }
@@ -62,8 +60,7 @@ public interface IServiceHost
 /// give. Every method has an implementation that does nothing. The apply actor calls all of them, unless a method says
 /// otherwise.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class StateMachineService
+internal class StateMachineService
 {
     /// <summary>How long a service without work of its own waits for its next turn.</summary>
     protected static readonly TimeSpan IdleTick = TimeSpan.FromSeconds(1);

@@ -4,13 +4,12 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
-namespace Synod.Contracts;
+namespace Synod.Paxos;
 
 /// <summary>
 /// CRC-32C (Castagnoli), the checksum of frames, journal records and snapshots. Processors have an instruction for it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+internal static class Crc32C
 {
     private const int PartWords = 12;
     private const int BlockBytes = 3 * PartWords * sizeof(ulong);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
 using Synod.Paxos.Codec;
 using Synod.Paxos.Multi;
 

@@ -11,8 +11,7 @@ namespace Synod.Transport.ZeroMq;
 /// </summary>
 /// <param name="SecretKey">This node's secret key.</param>
 /// <param name="Members">The public keys of all members, including this node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CurveKeys(string SecretKey, IReadOnlyDictionary<NodeId, string> Members)
+internal sealed record CurveKeys(string SecretKey, IReadOnlyDictionary<NodeId, string> Members)
 {
     /// <summary>The number of characters in a key.</summary>
     public const int KeyCharacters = 40;

@@ -5,8 +5,7 @@ using Synod.Transport.ZeroMq.Native;
 namespace Synod.Transport.ZeroMq;
 
 /// <summary>Sends one <see cref="HandshakeKind.Inquiry"/> over a connection of its own.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ZeroMqInquiry
+internal static class ZeroMqInquiry
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Paxos;
-using Synod.Transport.Links;
 using Synod.Transport.Metering;
 using Synod.Transport.ZeroMq.Handshakes;
 using Synod.Transport.ZeroMq.Links;
@@ -14,8 +13,7 @@ namespace Synod.Transport.ZeroMq;
 /// lane arrive completely and in order until its LinkDown. Of two members, the one with the lower number connects. Any
 /// thread may send frames. Only one owner thread may take events and call Hold and Flush.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ZeroMqPeers : IPeerLinks
+internal sealed class ZeroMqPeers : IPeerLinks
 {
     private readonly ZeroMqPeersOptions _options;
     private readonly ILogger _log;

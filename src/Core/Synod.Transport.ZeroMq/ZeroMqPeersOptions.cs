@@ -6,8 +6,7 @@ using Synod.Transport.ZeroMq.Links;
 namespace Synod.Transport.ZeroMq;
 
 /// <summary>This node, the other members, and all limits of the peer links over ZeroMQ.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ZeroMqPeersOptions : PeerLinkOptions
+internal sealed record ZeroMqPeersOptions : PeerLinkOptions
 {
     /// <summary>
     /// The addresses of all members, as ZeroMQ writes them: <c>tcp://host:port</c> or <c>ipc://path</c>. This node's

@@ -13,8 +13,7 @@ namespace Synod.Transport;
 /// </summary>
 /// <param name="Host">A host name, or an IPv4 or IPv6 address without brackets.</param>
 /// <param name="Port">1 to 65535.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerAddress(string Host, int Port)
+internal readonly record struct PeerAddress(string Host, int Port)
 {
     /// <summary>Whether the address rules out a link without TLS.</summary>
     public bool IsTls { get; init; }

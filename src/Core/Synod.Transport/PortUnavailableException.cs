@@ -7,8 +7,7 @@ namespace Synod.Transport;
 /// <summary>
 /// A port to listen on is not available. The message is one line for the user: the address, the cause and the remedy.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PortUnavailableException : PeerLinksException
+internal sealed class PortUnavailableException : PeerLinksException
 {
     internal PortUnavailableException(IPEndPoint endPoint, SocketException cause)
         : base(Explain(endPoint, cause), cause) =>

@@ -12,8 +12,7 @@ namespace Synod.Transport;
 /// Links to all other members over TCP, with three connections to each. Of two members, the one with the lower number
 /// connects. Any thread may send frames. Only one owner thread may take events and call Hold and Flush.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TcpPeers : IPeerLinks
+internal sealed class TcpPeers : IPeerLinks
 {
     /// <summary>The name of the <c>Meter</c> with the counters of the links.</summary>
     public const string MeterName = TransportMeter.MeterName;

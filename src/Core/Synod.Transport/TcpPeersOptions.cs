@@ -9,8 +9,7 @@ using Synod.Transport.Tls;
 namespace Synod.Transport;
 
 /// <summary>This node, the other members, and all limits of the peer links over TCP.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TcpPeersOptions : PeerLinkOptions
+internal sealed record TcpPeersOptions : PeerLinkOptions
 {
     /// <summary>After a read of more bytes, the owner is woken. Its work on them could delay other sockets.</summary>
     public const int TakeFramesBytesMax = 128 << 10;

@@ -1,12 +1,11 @@
 using Synod.Engine;
 
-namespace Synod.Hosting.Cluster;
+namespace Synod.Hosting;
 
 /// <summary>
 /// Derives the cluster's id and the members' numbers from the initial cluster. Every member gets the same result.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClusterIdentity
+internal static class ClusterIdentity
 {
     /// <summary>The id of the cluster: an FNV-1a hash of the token and all members.</summary>
     public static ulong IdOf(NodeHostOptions options)

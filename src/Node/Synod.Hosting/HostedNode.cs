@@ -5,9 +5,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Http;
-using Synod.Hosting.Limits;
 using Synod.Hosting.Metrics;
-using Synod.Hosting.Relay;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.Hosting.Upkeep;
@@ -15,7 +13,9 @@ using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.Node;
 using Synod.Node.Checkup;
+using Synod.Node.Limits;
 using Synod.Node.Stores;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Node.Strength;
 using Synod.Paxos;
 using Synod.Registers;
@@ -23,8 +23,7 @@ using Synod.Registers;
 namespace Synod.Hosting;
 
 /// <summary>A node with everything that its client APIs use.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HostedNode
+internal sealed class HostedNode
 {
     private readonly NodeLife _life;
     private readonly RoundTripSampler _roundTrips;

@@ -24,7 +24,7 @@ namespace Synod.Hosting;
 /// Runs one node inside this process, with its disk, sockets, threads and clock. It never ends the process and handles
 /// no signals: if <see cref="Faulted"/> completes, the caller stops the node and decides what follows.
 /// </summary>
-public sealed class NodeHost : IAsyncDisposable
+internal sealed class NodeHost : IAsyncDisposable
 {
     private readonly NodeLife _life;
     private readonly HostedNode _hosted;

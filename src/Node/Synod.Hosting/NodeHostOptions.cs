@@ -1,9 +1,7 @@
 using Synod.Blobs;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
-using Synod.Hosting.Stores;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
@@ -20,7 +18,7 @@ using Synod.Transport.Tls;
 namespace Synod.Hosting;
 
 /// <summary>The settings of one node.</summary>
-public sealed record NodeHostOptions
+internal sealed record NodeHostOptions
 {
     /// <summary>The default of <see cref="RequestBytesMax"/>: 1.5 MiB.</summary>
     public const int RequestBytesDefault = 1536 * 1024;
@@ -65,7 +63,7 @@ public sealed record NodeHostOptions
     /// Lets the node find its cluster; null for fixed members. <see cref="InitialCluster"/> then counts only for a data
     /// directory that was created with it.
     /// </summary>
-    public Discovery.DiscoveryOptions? Discovery { get; init; }
+    public DiscoveryOptions? Discovery { get; init; }
 
     /// <summary>Distinguishes clusters whose members have equal names and addresses.</summary>
     public string InitialClusterToken { get; init; } = "synod-cluster";

@@ -1,7 +1,7 @@
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
 using Synod.Node.Machines;
+using Synod.Node.Settings;
 using Synod.Storage.Disks;
 using Synod.Transport.Handshakes;
 using Synod.Transport.Tls;

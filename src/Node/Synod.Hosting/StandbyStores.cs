@@ -5,14 +5,13 @@ using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Registers;
 
-namespace Synod.Hosting.Stores;
+namespace Synod.Hosting;
 
 /// <summary>
 /// Stores for which a node has the code, although its settings do not name them. It runs such a store as soon as its
 /// data directory or another member has it. Otherwise a voter would count as a copy without being one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StandbyStores
+internal sealed record StandbyStores
 {
     /// <summary>The leaderless key-value store; null if the node lacks its code.</summary>
     public RegisterHostOptions? Registers { get; init; }

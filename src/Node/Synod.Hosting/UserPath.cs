@@ -1,8 +1,7 @@
 namespace Synod.Hosting;
 
 /// <summary>Reads a path from a settings file or a variable, where no shell has expanded or trimmed it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class UserPath
+internal static class UserPath
 {
     /// <summary>
     /// Removes white space around the path, and replaces a leading <c>~</c> by the home directory. A path that exists

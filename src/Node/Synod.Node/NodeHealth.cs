@@ -4,7 +4,6 @@ using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Engine.Proofs;
-using Synod.Hosting;
 using Synod.KeyValue.Alarms;
 using Synod.Node.Proofs;
 using Synod.Node.Stores;

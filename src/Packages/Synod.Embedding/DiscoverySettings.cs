@@ -3,8 +3,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.ServiceDiscovery;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Discovery;
+using Synod.Node.Settings;
 
 namespace Synod;
 

@@ -1,8 +1,8 @@
 using Synod.Api.Etcd.Hosting;
 using Synod.Contracts.Typed;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Security;
+using Synod.Node.Settings;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;
 

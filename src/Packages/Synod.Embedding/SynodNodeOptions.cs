@@ -4,6 +4,7 @@ using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Leaderless;
+using Synod.Node.Stores.Groups;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
 

@@ -1,5 +1,5 @@
 using System.Net.Security;
-using Synod.Client.Etcd;
+using Synod.Primitives.Tls;
 
 namespace Synod.Objects.Client;
 

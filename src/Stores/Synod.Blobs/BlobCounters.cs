@@ -1,8 +1,7 @@
 namespace Synod.Blobs;
 
 /// <summary>Figures of a node's object store since its start. Any thread may read them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlobCounters
+internal sealed class BlobCounters
 {
     /// <summary>Finished passes of repair and collection.</summary>
     public long Passes { get; internal set; }

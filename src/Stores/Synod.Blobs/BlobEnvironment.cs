@@ -7,8 +7,7 @@ using Synod.Registers;
 namespace Synod.Blobs;
 
 /// <summary>The voters, those before the last change, and whether the registers have completed that change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlobMembers(Configuration Voters, Configuration? Previous, bool AreRegistersComplete);
+internal sealed record BlobMembers(Configuration Voters, Configuration? Previous, bool AreRegistersComplete);
 
 /// <summary>What the object store of a node gets from its host.</summary>
 /// <param name="Self">The node.</param>
@@ -18,8 +17,7 @@ public sealed record BlobMembers(Configuration Voters, Configuration? Previous, 
 /// <param name="Members">Returns the members, never older ones than the registers use; null if unknown.</param>
 /// <param name="Seed">A random number, different at every start.</param>
 /// <param name="Wake">Requests a turn.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlobEnvironment(
+internal sealed record BlobEnvironment(
     NodeId Self, IRegisterNode Registers, IPeers Peers, IChunkDisk Disk, Func<BlobMembers?> Members, ulong Seed,
     Action Wake)
 {

@@ -1,8 +1,7 @@
 namespace Synod.Blobs;
 
 /// <summary>Why an operation of the object store has no result.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BlobFailure
+internal enum BlobFailure
 {
     /// <summary>Not done: no quorum answers, or this node does not vote.</summary>
     Unavailable,
@@ -24,8 +23,7 @@ public enum BlobFailure
 }
 
 /// <summary>An operation of the object store has failed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlobException(BlobFailure failure, string message) : Exception(message)
+internal sealed class BlobException(BlobFailure failure, string message) : Exception(message)
 {
     /// <summary>The reason.</summary>
     public BlobFailure Failure { get; } = failure;

@@ -14,8 +14,7 @@ namespace Synod.Blobs;
 /// One member of the object store. A <i>blob</i> is the content of one put or one part: a list of chunks. The host
 /// calls <see cref="Turn"/>; any thread may call the other members. They throw <see cref="BlobException"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlobNode
+internal sealed class BlobNode
 {
     private readonly Func<Instant> _turnCalls;
     private readonly MaintenanceSchedule _maintenance;

@@ -3,8 +3,7 @@ using Synod.Blobs.Placement;
 namespace Synod.Blobs;
 
 /// <summary>Limits and times of the object store. None of these times affects safety.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlobOptions
+internal sealed record BlobOptions
 {
     /// <summary>
     /// The pause between two passes of repair and collection. Deleted content stays at least this long, so that running

@@ -10,8 +10,7 @@ namespace Synod.Blobs;
 /// the commit run beside these steps (decision 0071).
 /// </summary>
 /// <remarks>Call one method at a time. After a failure, only dispose the upload.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlobUpload : IDisposable
+internal sealed class BlobUpload : IDisposable
 {
     /// <summary>The most chunks of one upload that wait for their quorum.</summary>
     public const int ChunksInFlightMax = 3;

@@ -12,8 +12,7 @@ namespace Synod.KeyValue;
 /// A node of the key-value store, as APIs use it. All members are thread-safe, and none of them blocks. A request that
 /// exceeds a limit fails with <see cref="NodeRequest.Fail"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INode
+internal interface INode
 {
     /// <summary>The status of the node. It can be some milliseconds old.</summary>
     NodeStatus Status { get; }

@@ -19,8 +19,7 @@ namespace Synod.KeyValue;
 /// Receives events of the key-value store for logs. The apply actor calls the methods, so they must be short and must
 /// not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyValueObserver
+internal interface IKeyValueObserver
 {
     /// <summary>
     /// The store is near its quota or has reached it, so the history before this revision is compacted early.
@@ -52,8 +51,7 @@ public interface IKeyValueObserver
 /// <summary>
 /// One member of a replicated key-value store: an <see cref="OrderedStore"/> on a <see cref="StateMachineNode"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyValueNode : INode
+internal sealed class KeyValueNode : INode
 {
     private readonly KeyValueService _service;
     private readonly bool _requiresUsers;
@@ -184,8 +182,7 @@ public sealed class KeyValueNode : INode
 }
 
 /// <summary>Gives access to the store in the state of a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyValueState
+internal static class KeyValueState
 {
     extension(ReplicatedState state)
     {

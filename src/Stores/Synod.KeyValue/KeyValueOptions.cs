@@ -6,8 +6,7 @@ using Synod.KeyValue.Watches;
 namespace Synod.KeyValue;
 
 /// <summary>The identity and limits of a node of the key-value store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyValueOptions : NodeOptions
+internal sealed record KeyValueOptions : NodeOptions
 {
     /// <summary>The limits of watches.</summary>
     public WatchLimits Watches { get; init; } = new();

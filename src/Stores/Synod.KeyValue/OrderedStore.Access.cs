@@ -8,7 +8,7 @@ using Synod.KeyValue.Snapshots;
 namespace Synod.KeyValue;
 
 /// <content>Users and roles.</content>
-public sealed partial class OrderedStore : IStateWithSecrets
+internal sealed partial class OrderedStore : IStateWithSecrets
 {
     /// <summary>The users and roles. Unlike the rest of the store, any thread may read this property.</summary>
     public AccessState Access => _space.Access;

@@ -5,7 +5,7 @@ using Synod.KeyValue.Outcomes;
 namespace Synod.KeyValue;
 
 /// <content>Alarm commands and the list of alarms.</content>
-public sealed partial class OrderedStore
+internal sealed partial class OrderedStore
 {
     /// <summary>All alarms, ordered by kind and then by member. The returned list never changes.</summary>
     public IReadOnlyList<Alarm> Alarms => ReportedAlarms.Count == 0

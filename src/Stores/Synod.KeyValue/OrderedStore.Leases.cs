@@ -8,7 +8,7 @@ using Synod.Paxos;
 namespace Synod.KeyValue;
 
 /// <content>Lease commands, and reads of leases.</content>
-public sealed partial class OrderedStore
+internal sealed partial class OrderedStore
 {
     /// <summary>The deadlines of leases. They are valid only on the leader; see <see cref="LeaseSchedule"/>.</summary>
     public LeaseSchedule LeaseSchedule => _space.Leases.Schedule;

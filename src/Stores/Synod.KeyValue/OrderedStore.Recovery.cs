@@ -4,7 +4,7 @@ using Synod.Coordination;
 namespace Synod.KeyValue;
 
 /// <content>The revisions of a member that is recovered alone.</content>
-public sealed partial class OrderedStore : INumberedState
+internal sealed partial class OrderedStore : INumberedState
 {
     long INumberedState.LastNumber => _space.Revision;
 

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue.Snapshots;
 using Synod.KeyValue.Values;
@@ -9,7 +8,7 @@ using Synod.Storage.Values;
 namespace Synod.KeyValue;
 
 /// <content>What the engine needs to know of the values in files.</content>
-public sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
+internal sealed partial class OrderedStore : IFiledStateMachine, IValueFileUser
 {
     /// <summary>A snapshot is about as large as the store's memory. This limits its share of all writes.</summary>
     private const int FiledPerMemory = 3;

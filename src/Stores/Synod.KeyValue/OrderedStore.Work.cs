@@ -5,7 +5,7 @@ using Synod.KeyValue.Leases;
 namespace Synod.KeyValue;
 
 /// <content>The checks of work before a proposal. They are local, and no command's result depends on them.</content>
-public sealed partial class OrderedStore
+internal sealed partial class OrderedStore
 {
     /// <summary>The work to check the right to one key, or to find a lease.</summary>
     private const int RightSteps = 8;

@@ -19,8 +19,7 @@ namespace Synod.KeyValue;
 /// watchers. Only one thread at a time may use it: the one that applies the log. Spans that reads return are in the
 /// store's memory and are valid until the call returns.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IPausingStateMachine
+internal sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IPausingStateMachine
 {
     /// <summary>
     /// The number of old events that each applied command reclaims after a compaction. A command usually creates fewer
@@ -373,8 +372,7 @@ public sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, IP
 /// <param name="AllocatedBytes">Bytes allocated from the runtime.</param>
 /// <param name="UsedBytes">The part of these bytes that is in use.</param>
 /// <param name="Arrays">The number of arrays. It determines the work of the garbage collector.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreSize(long AllocatedBytes, long UsedBytes, int Arrays)
+internal readonly record struct StoreSize(long AllocatedBytes, long UsedBytes, int Arrays)
 {
     /// <summary>The length of the files that have values of the store.</summary>
     public long FileBytes { get; init; }

@@ -5,8 +5,7 @@ using Synod.KeyValue.Leases;
 namespace Synod.KeyValue;
 
 /// <summary>Why a command or a read is refused. Each API has a message and a code for each error.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StoreError
+internal enum StoreError
 {
     /// <summary>No error.</summary>
     None = 0,

@@ -1,8 +1,7 @@
 namespace Synod.KeyValue;
 
 /// <summary>The counters of the store for metrics. They can be read from any thread and are approximate.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreFigures
+internal sealed class StoreFigures
 {
     private long _revision;
     private long _keys;

@@ -9,8 +9,7 @@ namespace Synod.Objects.FileStorage;
 /// <see cref="long"/>, <see cref="double"/>, <see cref="string"/>, <c>byte[]</c>, arrays of values (tuples), and
 /// dictionaries as lists of pairs.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ExtensionPickle
+internal static class ExtensionPickle
 {
     /// <summary>More values at once are not supported. This also limits the depth of dictionaries.</summary>
     private const int StackMax = 1000;

@@ -1,8 +1,7 @@
 namespace Synod.Objects.FileStorage;
 
 /// <summary>A file is damaged, or has another format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileStorageException : Exception
+internal sealed class FileStorageException : Exception
 {
     /// <summary>Creates the exception.</summary>
     /// <param name="message">What is wrong, and at which byte.</param>

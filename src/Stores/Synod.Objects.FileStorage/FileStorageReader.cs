@@ -9,8 +9,7 @@ namespace Synod.Objects.FileStorage;
 /// Reads the transactions of a FileStorage file in their order, record by record. ZODB may write to the file meanwhile:
 /// the reader ends where the file ended at the beginning.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileStorageReader
+internal sealed class FileStorageReader
 {
     /// <summary>The first bytes of every file.</summary>
     internal static ReadOnlySpan<byte> Signature => "FS30"u8;

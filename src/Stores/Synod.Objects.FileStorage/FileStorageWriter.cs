@@ -7,8 +7,7 @@ namespace Synod.Objects.FileStorage;
 /// Writes transactions to the end of a FileStorage file, record by record. A transaction counts only after its end, so
 /// another writer can continue after an interruption.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileStorageWriter
+internal sealed class FileStorageWriter
 {
     private const int BufferBytes = 1024 * 1024;
 

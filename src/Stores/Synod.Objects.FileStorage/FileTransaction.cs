@@ -8,8 +8,7 @@ namespace Synod.Objects.FileStorage;
 /// <param name="User">The name of a user.</param>
 /// <param name="Description">A text.</param>
 /// <param name="Extension">A pickled dictionary with further data, or nothing (<see cref="ExtensionPickle"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FileTransaction(
+internal sealed record FileTransaction(
     ulong Tid, byte Status, ReadOnlyMemory<byte> User, ReadOnlyMemory<byte> Description,
     ReadOnlyMemory<byte> Extension);
 
@@ -17,8 +16,7 @@ public sealed record FileTransaction(
 /// <param name="Oid">The object.</param>
 /// <param name="Data">The content; null if the object was deleted, or its creation was undone.</param>
 /// <param name="DataTid">The transaction whose content an undo has used again, or 0.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FileRecord(ulong Oid, ReadOnlyMemory<byte>? Data, ulong DataTid)
+internal readonly record struct FileRecord(ulong Oid, ReadOnlyMemory<byte>? Data, ulong DataTid)
 {
     /// <summary>
     /// The name of a class comes at the beginning of a record. References to blobs, which also have the name, come later.

@@ -1,5 +1,5 @@
 using Synod.Contracts;
-using Synod.Storage.Disks;
+using Synod.Primitives;
 
 namespace Synod.Objects.RocksDb;
 
@@ -7,8 +7,7 @@ namespace Synod.Objects.RocksDb;
 /// RocksDB reports an error other than damage. A lack of disk space or descriptors is temporary, and so is a file that
 /// another program holds on Windows.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RocksDbException : StateStorageException
+internal sealed class RocksDbException : StateStorageException
 {
     // RocksDB's C interface has no error codes, but its texts quote the C library. The last text is that of musl.
     private static readonly string[] Shortages =

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Synod.Objects.RocksDb.Native;
 using Synod.Objects.Storage;
-using Synod.Storage.Disks;
+using Synod.Primitives;
 
 namespace Synod.Objects.RocksDb;
 
@@ -13,8 +13,7 @@ namespace Synod.Objects.RocksDb;
 /// Each state has a column family of its own. Usually there is one. While the state of a snapshot is built, there are two.
 /// An entry in the default column family names the one in use.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RocksDbMap : IOrderedMap
+internal sealed class RocksDbMap : IOrderedMap
 {
     /// <summary>The most files that a map keeps open by default.</summary>
     public const int OpenFilesDefault = 576;

@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Objects;
 
 /// <summary>What the members have told their leader about their clocks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClockReports
+internal sealed class ClockReports
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(5);
 

@@ -7,8 +7,7 @@ namespace Synod.Objects;
 /// Hears what happens in a database, in the order in which it happens. Every replica calls its observer, on the thread
 /// that applies commands. So the methods must be short and must not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IObjectObserver
+internal interface IObjectObserver
 {
     /// <summary>A vote has ended, at once or after it has waited for locks.</summary>
     void VoteEnded(TransactionKey key, VoteResult result);
@@ -27,8 +26,7 @@ public interface IObjectObserver
 
 /// <summary>The outcome of <see cref="ObjectCommands.ReserveOids"/>.</summary>
 /// <param name="first">The first number; the others follow it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NewOids(ulong first) : Contracts.Outcome
+internal sealed class NewOids(ulong first) : Contracts.Outcome
 {
     /// <summary>The first number; the others follow it.</summary>
     public ulong First => first;
@@ -36,8 +34,7 @@ public sealed class NewOids(ulong first) : Contracts.Outcome
 
 /// <summary>The outcome of other commands.</summary>
 /// <param name="isDone">Whether the command was well-formed and possible.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandDone(bool isDone) : Contracts.Outcome
+internal sealed class CommandDone(bool isDone) : Contracts.Outcome
 {
     /// <summary>Whether the command was well-formed and possible.</summary>
     public bool IsDone => isDone;

@@ -48,8 +48,7 @@ internal enum CommandKind : byte
 }
 
 /// <summary>Collects the operations of a transaction in pieces, so that no command is too long.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OperationWriter
+internal sealed class OperationWriter
 {
     private readonly ByteWriter _writer = new();
 
@@ -99,8 +98,7 @@ public sealed class OperationWriter
 }
 
 /// <summary>Creates the commands of an <see cref="ObjectDatabase"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ObjectCommands
+internal static class ObjectCommands
 {
     /// <summary>Adds operations to a transaction.</summary>
     /// <param name="key">The transaction; the first command creates it.</param>

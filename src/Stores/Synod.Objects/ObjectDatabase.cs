@@ -15,8 +15,7 @@ namespace Synod.Objects;
 /// The database implements the rules of ZODB's storages. Each command changes the map in atomic steps that contain its
 /// slot. Votes that have waited for locks continue in steps of their own; a start after a crash repeats missing ones.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ObjectDatabase : IStoredStateMachine, IPausingStateMachine, IDisposable
+internal sealed class ObjectDatabase : IStoredStateMachine, IPausingStateMachine, IDisposable
 {
     /// <summary>The most numbers that one command reserves.</summary>
     public const uint NewOidsMax = 100_000;
@@ -429,5 +428,4 @@ public sealed class ObjectDatabase : IStoredStateMachine, IPausingStateMachine, 
 /// <param name="Key">Its key.</param>
 /// <param name="Step">The number of its last step. If it does not change for long, the process has ended.</param>
 /// <param name="State">Its state.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OpenTransactionInfo(TransactionKey Key, ulong Step, OpenState State);
+internal readonly record struct OpenTransactionInfo(TransactionKey Key, ulong Step, OpenState State);

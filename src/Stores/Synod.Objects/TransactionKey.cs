@@ -3,8 +3,7 @@ namespace Synod.Objects;
 /// <summary>Identifies a transaction before it is committed.</summary>
 /// <param name="Owner">A random number of the process that has begun it.</param>
 /// <param name="Number">Different for each transaction of the process.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TransactionKey(ulong Owner, ulong Number) : IComparable<TransactionKey>
+internal readonly record struct TransactionKey(ulong Owner, ulong Number) : IComparable<TransactionKey>
 {
     /// <inheritdoc/>
     public int CompareTo(TransactionKey other) =>

@@ -4,8 +4,7 @@ namespace Synod.Objects;
 /// Numbers of committed transactions. A number is a time in UTC: the minutes in the upper half, counted as if every month
 /// had 31 days, and the part of the minute in the lower half. ZODB defines them so.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TransactionTime
+internal static class TransactionTime
 {
     /// <summary>The highest number that a transaction can demand. It is in the year 3904.</summary>
     public const ulong Last = 1UL << 62;

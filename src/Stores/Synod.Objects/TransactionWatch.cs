@@ -4,8 +4,7 @@ using Synod.Paxos;
 namespace Synod.Objects;
 
 /// <summary>How long nodes wait for the processes and clients of transactions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionLimits
+internal sealed record TransactionLimits
 {
     /// <summary>If no process has continued a transaction for this time, its process has ended.</summary>
     public TimeSpan AbandonedAfter { get; init; } = TimeSpan.FromSeconds(5);
@@ -29,8 +28,7 @@ public sealed record TransactionLimits
 /// <param name="member">The number of the member.</param>
 /// <param name="random">Different for each process of the member.</param>
 /// <param name="limits">The limits, the same on every member.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionWatch(uint member, uint random, TransactionLimits limits)
+internal sealed class TransactionWatch(uint member, uint random, TransactionLimits limits)
 {
     private const int MemberShift = 32;
 

@@ -5,8 +5,7 @@ namespace Synod.Registers;
 /// <param name="Version">Grows with each change of the register; 0 if it never had content.</param>
 /// <param name="NextVersion">The version that this change gives to the register, if it writes.</param>
 /// <param name="TimeToLive">The register does not expire within this time. Null if it never expires.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RegisterView(
+internal readonly record struct RegisterView(
     ReadOnlyMemory<byte>? Payload, ulong Version, ulong NextVersion, TimeSpan? TimeToLive)
 {
     /// <summary>In a round: memory for the new payload, so that a long one makes no garbage.</summary>
@@ -14,8 +13,7 @@ public readonly record struct RegisterView(
 }
 
 /// <summary>What happens to the time to live of a register.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ExpiryChange : byte
+internal enum ExpiryChange : byte
 {
     /// <summary>The register expires when it would have expired without the change.</summary>
     Keep,
@@ -28,8 +26,7 @@ public enum ExpiryChange : byte
 }
 
 /// <summary>The result of a change function.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ChangeResult
+internal readonly record struct ChangeResult
 {
     /// <summary>Whether the register changes. Otherwise only <see cref="Outcome"/> counts.</summary>
     public bool Writes { get; init; }
@@ -57,8 +54,7 @@ public readonly record struct ChangeResult
 /// <summary>
 /// Interprets the bytes of changes. A node has one function for all its registers, and all nodes have the same one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IChangeFunction
+internal interface IChangeFunction
 {
     /// <summary>
     /// Computes the next state of a register. The result must depend on the arguments only. The node can call the

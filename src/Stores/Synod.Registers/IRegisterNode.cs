@@ -3,8 +3,7 @@ using Synod.Registers.Requests;
 namespace Synod.Registers;
 
 /// <summary>Executes requests on registers. Any thread may call it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRegisterNode
+internal interface IRegisterNode
 {
     /// <summary>Why the registers have stopped, or null. Only a restart of the process starts them again.</summary>
     string? Fault { get; }

@@ -2,8 +2,7 @@ namespace Synod.Registers;
 
 /// <summary>Figures of a node's registers since its start. Only the node writes them; any thread may read
 /// them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegisterCounters
+internal sealed class RegisterCounters
 {
     /// <summary>Changes of this node's clients that have ended with an outcome.</summary>
     public long Changes { get; internal set; }

@@ -14,8 +14,7 @@ namespace Synod.Registers;
 /// <param name="Seed">A random number that is different for each node and each start.</param>
 /// <param name="WakeCore">Wakes the core actor.</param>
 /// <param name="WakeJournal">Wakes the journal actor.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterEnvironment(
+internal sealed record RegisterEnvironment(
     NodeId Self, JournalOptions Journal, IPeers Peers, ulong Seed, Action WakeCore, Action WakeJournal)
 {
     /// <summary>When checkpoints are taken.</summary>

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Copies;
 using Synod.Registers.Core;
@@ -7,6 +6,7 @@ using Synod.Registers.Messages;
 using Synod.Registers.Repair;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 
@@ -21,8 +21,7 @@ namespace Synod.Registers;
 /// <see cref="Start"/>, turns. The node serves after <see cref="Configure"/>. Clients may submit requests from any
 /// thread at any time; each request ends exactly once.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegisterNode : IRegisterNode
+internal sealed class RegisterNode : IRegisterNode
 {
     private readonly RegisterOptions _options;
     private readonly IChangeFunction _function;

@@ -1,8 +1,7 @@
 namespace Synod.Registers;
 
 /// <summary>Limits and times of a node with registers. All members have the same ones.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterOptions
+internal sealed record RegisterOptions
 {
     /// <summary>The longest key, in bytes.</summary>
     public int KeyBytesMax { get; init; } = 16 << 10;

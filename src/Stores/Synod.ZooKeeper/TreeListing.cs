@@ -12,13 +12,11 @@ namespace Synod.ZooKeeper;
 /// <param name="Bytes">The length of its data.</param>
 /// <param name="Version">The version of its data.</param>
 /// <param name="Children">The number of its children.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ListedNode(
+internal sealed record ListedNode(
     string Path, string Kind, ReadOnlyMemory<byte>? Start, int Bytes, int Version, int Children);
 
 /// <summary>Reads the tree for display. Call it in a query of the group.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TreeListing
+internal static class TreeListing
 {
     /// <summary>The name of the group.</summary>
     public const string GroupName = TreeState.Name;

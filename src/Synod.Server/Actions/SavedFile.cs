@@ -1,4 +1,5 @@
 using Synod.Hosting.Upkeep;
+using Synod.Primitives;
 using Synod.Storage.Disks;
 
 namespace Synod.Server.Actions;

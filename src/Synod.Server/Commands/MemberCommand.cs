@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.Setup;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
+using Synod.Primitives;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.ObjectFiles;

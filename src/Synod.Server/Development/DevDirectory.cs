@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Synod.Hosting;
+using Synod.Node.Settings;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
 

@@ -1,3 +1,4 @@
+using Synod.Primitives;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Development;

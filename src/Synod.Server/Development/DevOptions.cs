@@ -1,5 +1,5 @@
 using System.Globalization;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Server.Serving.Apis;
 
 namespace Synod.Server.Development;

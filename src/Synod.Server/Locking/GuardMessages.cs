@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Synod.Client.Leases;
+using Synod.Primitives.Leases;
 
 namespace Synod.Server.Locking;
 

@@ -3,6 +3,7 @@ using Synod.Objects.Client.Remote;
 using Synod.Objects.FileStorage;
 using Synod.Objects.FileStorage.Blobs;
 using Synod.Objects.Storage;
+using Synod.Primitives;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;

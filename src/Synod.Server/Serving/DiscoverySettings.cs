@@ -1,8 +1,8 @@
 using System.Globalization;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Discovery;
+using Synod.Node.Settings;
 using Synod.Server.Serving.Apis;
 
 namespace Synod.Server.Serving;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Authentication;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Security;
+using Synod.Node.Settings;
 using Synod.Server.CommandLine;
 using Synod.Server.Serving.Apis;
 using Synod.Transport.Tls;

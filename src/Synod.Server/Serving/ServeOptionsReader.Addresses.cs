@@ -1,6 +1,6 @@
 using System.Net;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Paxos;
 using Synod.Server.Serving.Apis;
 

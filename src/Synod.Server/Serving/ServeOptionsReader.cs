@@ -2,11 +2,11 @@ using System.Globalization;
 using System.Numerics;
 using Microsoft.Extensions.Logging;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
-using Synod.Hosting.Limits;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
+using Synod.Node.Limits;
+using Synod.Node.Settings;
 using Synod.Server.Serving.Apis;
 
 namespace Synod.Server.Serving;

@@ -1,5 +1,5 @@
 using System.Net;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Setup;

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Synod.Hosting.Product;
 
 namespace Synod.Api.Console.Tests;
 
@@ -18,7 +19,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await Page.GotoAsync("/");
         foreach (var (page, text) in new[]
         {
-            ("Overview", "lag 0"), ("Members", Hosting.ProductVersion.Text.Split('+')[0]), ("Groups", "objects-1"),
+            ("Overview", "lag 0"), ("Members", ProductVersion.Text.Split('+')[0]), ("Groups", "objects-1"),
             ("Check", "authentication is off"),
             ("Alarms", "No alarm"), ("Keys", Markup), ("Registers", Markup), ("Objects", "objects-1"),
             ("Leases", Markup), ("Locks", Markup + " 2 in the queue"), ("Elections", Markup),

@@ -5,8 +5,8 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Console.Files;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
+using Synod.Node.Settings;
 using Synod.Transport.Tls;
 
 namespace Synod.Api.Console.Tests;
@@ -100,9 +100,9 @@ public sealed class EndpointTests(EndpointTests.LoneNode node) : IClassFixture<E
         private readonly string _directory = Directory.CreateTempSubdirectory("synod-lone-").FullName;
         private NodeHost _host = null!;
 
-        public CertificateAuthority Authority => new(_directory);
+        internal CertificateAuthority Authority => new(_directory);
 
-        public HostedNode Hosted { get; private set; } = null!;
+        internal HostedNode Hosted { get; private set; } = null!;
 
         public string UrlOf(bool isTls) => Hosted.Http.Addresses[isTls ? 1 : 0];
 

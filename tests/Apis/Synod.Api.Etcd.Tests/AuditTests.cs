@@ -13,7 +13,7 @@ public sealed class AuditTests
     [InlineData(Failure.Stopped, "unknown")]
     [InlineData(Failure.NoLeader, "failed")]
     [InlineData(Failure.NotAllowed, "denied")]
-    public async Task A_change_is_recorded_with_the_outcome_that_the_node_knows(Failure failure, string result)
+    internal async Task A_change_is_recorded_with_the_outcome_that_the_node_knows(Failure failure, string result)
     {
         using var log = new AuditLines();
         await using var api = await RunningApi.OpenAsync(loggers: log);

@@ -31,7 +31,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     [Theory]
     [InlineData("", HealthCheckResponse.Types.ServingStatus.Serving)]
     [InlineData("other", HealthCheckResponse.Types.ServingStatus.ServiceUnknown)]
-    public async Task A_watch_of_the_health_gets_the_status_and_ends_when_the_member_stops(
+    internal async Task A_watch_of_the_health_gets_the_status_and_ends_when_the_member_stops(
         string service, HealthCheckResponse.Types.ServingStatus expected)
     {
         using var watch = await _api.Client.OpenWithAsync(
@@ -129,7 +129,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
     [Trait("Category", "System")]
     [InlineData(AlarmType.Nospace, 8, "etcdserver: mvcc: database space exceeded")]
     [InlineData(AlarmType.Corrupt, 15, "etcdserver: corrupt cluster")]
-    public async Task An_alarm_that_an_operator_raises_blocks_writes_until_it_is_disarmed(
+    internal async Task An_alarm_that_an_operator_raises_blocks_writes_until_it_is_disarmed(
         AlarmType kind, int code, string message)
     {
         await Etcdctl.RunAsync("put", "a", "1");

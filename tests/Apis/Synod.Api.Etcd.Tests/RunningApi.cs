@@ -18,17 +18,17 @@ public sealed class RunningApi : IAsyncDisposable
         Client = new GrpcClient(Address);
     }
 
-    public SingleNode Node { get; }
+    internal SingleNode Node { get; }
 
-    public HttpHost Host { get; }
+    internal HttpHost Host { get; }
 
-    public EtcdApi Api { get; }
+    internal EtcdApi Api { get; }
 
     public GrpcClient Client { get; }
 
     public string Address => Host.Addresses[0];
 
-    public static async Task<RunningApi> OpenAsync(
+    internal static async Task<RunningApi> OpenAsync(
         Func<EtcdApiOptions>? options = null, WatchLimits? watchLimits = null, TimeProvider? time = null,
         HttpHostOptions? http = null, ILoggerFactory? loggers = null)
     {

@@ -18,7 +18,7 @@ public sealed class FullMetadataTests
     [Theory]
     [InlineData(Versioning.Enabled)]
     [InlineData(Versioning.Suspended)]
-    public async Task Delete_markers_cannot_grow_full_metadata(Versioning versioning)
+    internal async Task Delete_markers_cannot_grow_full_metadata(Versioning versioning)
     {
         var error = await Assert.ThrowsAsync<BlobException>(() => DeleteAsync("/b/k", versioning));
         Assert.Equal(BlobFailure.NoSpace, error.Failure);
@@ -42,7 +42,7 @@ public sealed class FullMetadataTests
     [InlineData("/b/k", Versioning.Off)]
     [InlineData("/b/k", Versioning.Suspended)]
     [InlineData("/b/k?versionId=null", Versioning.Enabled)]
-    public async Task Deletions_that_free_memory_still_work(string target, Versioning versioning)
+    internal async Task Deletions_that_free_memory_still_work(string target, Versioning versioning)
     {
         var version = new ObjectVersion(ObjectVersion.NullId, Bucket.Created) { ETag = "e" };
         await _store.Catalog.UpdateAsync(Bucket.KeyOf("k"), record => record.With(version));

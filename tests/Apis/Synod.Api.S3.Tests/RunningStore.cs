@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Synod.Blobs;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Transport.Tests.World;
 
 namespace Synod.Api.S3.Tests;

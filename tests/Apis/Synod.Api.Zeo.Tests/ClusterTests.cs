@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Zeo.Databases;
 using Synod.Engine;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Objects;
 
 namespace Synod.Api.Zeo.Tests;

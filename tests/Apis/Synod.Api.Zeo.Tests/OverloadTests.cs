@@ -1,5 +1,5 @@
 using Synod.Api.Zeo.Connections;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using static Synod.Testing.ManualTimers;
 
 namespace Synod.Api.Zeo.Tests;

@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Zeo.Connections;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Serving;
+using Synod.Node.Settings;
 using Synod.Objects;
 using Synod.Objects.Storage;
 

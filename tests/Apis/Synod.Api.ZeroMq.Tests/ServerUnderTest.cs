@@ -4,10 +4,10 @@ using Synod.Api.ZeroMq.Requests;
 using Synod.Client.ZeroMq;
 using Synod.Engine.Requests;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Serving;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
+using Synod.Node.Settings;
 
 namespace Synod.Api.ZeroMq.Tests;
 

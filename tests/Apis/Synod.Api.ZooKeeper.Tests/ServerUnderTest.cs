@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 
 namespace Synod.Api.ZooKeeper.Tests;
 
@@ -30,9 +30,9 @@ public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
 
     public int Port { get; } = TestPorts.Take();
 
-    public NodeHostOptions Options { get; set; }
+    internal NodeHostOptions Options { get; set; }
 
-    public NodeHost Host => _host!;
+    internal NodeHost Host => _host!;
 
     internal ZooKeeperApi Api { get; private set; } = null!;
 

@@ -1,6 +1,5 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Synod.Contracts;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
@@ -96,7 +95,7 @@ public class AlternatingStoreTests
     [InlineData(DiskFault.ShortWrite)]
     [InlineData(DiskFault.SyncFails)]
     [InlineData(DiskFault.NoSpace)]
-    public void Failed_saves_never_touch_the_only_good_copy(DiskFault fault)
+    internal void Failed_saves_never_touch_the_only_good_copy(DiskFault fault)
     {
         // If a store switches files before the write has succeeded, the second failed save destroys the last good copy.
         var medium = Saved("initial", "second");

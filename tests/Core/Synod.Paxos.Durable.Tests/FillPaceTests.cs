@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using Synod.Contracts;
 using Synod.Storage.Disks;
 
 namespace Synod.Paxos.Durable.Tests;

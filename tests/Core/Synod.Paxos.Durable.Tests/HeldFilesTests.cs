@@ -1,4 +1,4 @@
-using Synod.Contracts;
+using Synod.Primitives;
 using Synod.Storage.Disks;
 
 namespace Synod.Paxos.Durable.Tests;

@@ -1,5 +1,4 @@
 using System.Text;
-using Synod.Contracts;
 
 namespace Synod.Paxos.Tests;
 

@@ -3,6 +3,7 @@ using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 
 namespace Synod.Storage.Tests;

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Storage.Format;
 using Synod.Storage.Journals;

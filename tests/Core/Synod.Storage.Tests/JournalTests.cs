@@ -1,7 +1,7 @@
-using Synod.Contracts;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 
 namespace Synod.Storage.Tests;
@@ -148,7 +148,7 @@ public class JournalTests
     [InlineData(DiskFault.ShortWrite)]
     [InlineData(DiskFault.SyncFails)]
     [InlineData(DiskFault.NoSpace)]
-    public void After_a_failed_write_nothing_is_ever_persisted_again(DiskFault fault)
+    internal void After_a_failed_write_nothing_is_ever_persisted_again(DiskFault fault)
     {
         var world = World.Opened(World.NewMedium());
         world.Post();

@@ -1,5 +1,5 @@
-using Synod.Contracts;
 using Synod.Simulation.Disk;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 using Synod.Storage.Recovery;
 

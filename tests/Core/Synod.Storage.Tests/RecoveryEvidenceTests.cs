@@ -1,6 +1,6 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Disk;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;

@@ -1,5 +1,5 @@
-using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 using Synod.Storage.Snapshots;
 using Synod.Storage.Values;

@@ -1,8 +1,8 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Snapshots;
 
 namespace Synod.Storage.Tests;
@@ -105,7 +105,7 @@ public sealed class SnapshotFilesTests
     [InlineData(DiskOperation.AppendAside, DiskFault.WriteFails)]
     [InlineData(DiskOperation.AppendAside, DiskFault.NoSpace)]
     [InlineData(DiskOperation.FinishAside, DiskFault.SyncFails)]
-    public void A_snapshot_that_cannot_be_written_is_told_and_the_next_one_is(DiskOperation at, DiskFault fault)
+    internal void A_snapshot_that_cannot_be_written_is_told_and_the_next_one_is(DiskOperation at, DiskFault fault)
     {
         _disk.FaultOf = request => request.Operation == at ? fault : DiskFault.None;
         Write(SnapshotOrigin.Own, 10, [[1], [2]]);

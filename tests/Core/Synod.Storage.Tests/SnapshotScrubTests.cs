@@ -1,7 +1,7 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Snapshots;
 
 namespace Synod.Storage.Tests;

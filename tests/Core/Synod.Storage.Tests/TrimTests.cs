@@ -1,7 +1,7 @@
-using Synod.Contracts;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Synod.Primitives.Tls;
 using Synod.Transport.Tls;
 
 namespace Synod.Transport.Tests;

@@ -3,11 +3,9 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Backup;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
 using Synod.Hosting.Http;
-using Synod.Hosting.Stores;
+using Synod.Node.Settings;
+using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Storage.Memory;
 

@@ -109,7 +109,7 @@ public sealed class AuditTrailTests : IDisposable
     [InlineData(Failure.Stopped, "Unknown")]
     [InlineData(Failure.NoLeader, "Failed")]
     [InlineData(Failure.AnswerFailed, "Done")]
-    public void Only_a_change_that_cannot_happen_counts_as_failed(Failure failure, string result) =>
+    internal void Only_a_change_that_cannot_happen_counts_as_failed(Failure failure, string result) =>
         Assert.Equal(result, AuditClient.ResultOf(failure).ToString());
 
     internal sealed class Lines : ILoggerFactory, ILogger

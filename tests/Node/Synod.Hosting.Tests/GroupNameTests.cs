@@ -1,3 +1,5 @@
+using Synod.Node.Stores.Groups;
+
 namespace Synod.Hosting.Tests;
 
 /// <summary>The name of a group is that of its directory. These tests also run on other systems.</summary>

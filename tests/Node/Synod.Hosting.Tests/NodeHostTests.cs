@@ -5,8 +5,9 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
-using Synod.Hosting.Cluster;
 using Synod.KeyValue;
+using Synod.Node.Settings;
+using Synod.Node.Stores.Groups;
 using Synod.Paxos;
 using Synod.Transport.Tls;
 

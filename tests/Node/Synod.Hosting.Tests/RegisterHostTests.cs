@@ -1,7 +1,8 @@
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
+using Synod.Node.Stores.Registers;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Requests;

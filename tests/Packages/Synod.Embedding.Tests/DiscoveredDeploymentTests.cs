@@ -7,8 +7,6 @@ using Microsoft.Extensions.Hosting;
 using Synod.Client;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
-using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Xunit.Abstractions;
 using static Synod.Embedding.Tests.PlatformChecks;

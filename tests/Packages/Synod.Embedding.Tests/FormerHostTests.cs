@@ -1,7 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Serving;
+using Synod.Node.Settings;
+using Synod.Node.Stores.Groups;
 
 namespace Synod.Embedding.Tests;
 

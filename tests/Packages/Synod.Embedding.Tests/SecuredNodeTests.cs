@@ -7,6 +7,7 @@ using Synod.Hosting.Security;
 using Synod.KeyValue;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
+using Synod.Node.Stores.Groups;
 using Synod.Transport.Tls;
 
 namespace Synod.Embedding.Tests;
@@ -134,7 +135,7 @@ public sealed class SecuredNodeTests : IDisposable
     {
         private INode _node = null!;
 
-        public static INode Of(INode node)
+        internal static INode Of(INode node)
         {
             var proxy = Create<INode, Behind>();
             ((Behind)proxy)._node = node;

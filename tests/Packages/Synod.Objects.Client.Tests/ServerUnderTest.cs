@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Objects.Client.Remote;
 
 namespace Synod.Objects.Client.Tests;

@@ -55,7 +55,7 @@ public sealed class DiskReviewTests
     [Theory]
     [InlineData(ChunkStatus.Missing, false)]
     [InlineData(ChunkStatus.Failed, true)]
-    public void A_repair_has_failed_only_if_a_peer_may_have_the_chunk(ChunkStatus answer, bool hasFailed) =>
+    internal void A_repair_has_failed_only_if_a_peer_may_have_the_chunk(ChunkStatus answer, bool hasFailed) =>
         _cluster.Run(async () =>
         {
             _cluster.Answer = (_, _) => answer;

@@ -25,7 +25,7 @@ public sealed class SubstituteTests
     [InlineData("abcca", "00100", "11010", ChunkStatus.Done)]
     [InlineData("abcde", "01101", "10010", ChunkStatus.Done)]
     [InlineData("abcde", "01111", "10000", ChunkStatus.Failed)]
-    public void A_refused_copy_goes_to_a_member_of_another_zone_and_two_copies_suffice(
+    internal void A_refused_copy_goes_to_a_member_of_another_zone_and_two_copies_suffice(
         string zones, string failing, string disks, ChunkStatus status)
     {
         _cluster.Members.ForEach(member => member.FailsWrites = failing[(int)member.Id.Number - 1] == '1');

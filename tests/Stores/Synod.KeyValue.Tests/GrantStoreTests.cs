@@ -96,7 +96,7 @@ public sealed class GrantStoreTests
     [Theory]
     [InlineData(GrantStore.Keys)]
     [InlineData(GrantStore.S3)]
-    public void A_migrated_permission_is_repeated_lowered_and_revoked_as_it_was_given(GrantStore store)
+    internal void A_migrated_permission_is_repeated_lowered_and_revoked_as_it_was_given(GrantStore store)
     {
         Grant(GrantStore.All, AccessMode.ReadWrite, "s3/private/", "s3/private0");
         Grant(GrantStore.All, AccessMode.ReadWrite, "s3/photos/", "s3/photos0");

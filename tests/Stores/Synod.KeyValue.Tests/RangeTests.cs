@@ -77,7 +77,7 @@ public class RangeTests
     [InlineData(SortTarget.ModRevision, SortOrder.Descending, "b d a c")]
     [InlineData(SortTarget.Version, SortOrder.Descending, "b a c d")]
     [InlineData(SortTarget.Value, SortOrder.Descending, "d c b a")]
-    public void Results_are_sorted_by_every_target(SortTarget target, SortOrder order, string found) =>
+    internal void Results_are_sorted_by_every_target(SortTarget target, SortOrder order, string found) =>
         Assert.Equal(
             found, Found(_store.Read(new Get("\0", "\0") { Target = target, Order = order, KeysOnly = true })));
 

@@ -13,7 +13,7 @@ public class TxnTests
     [InlineData(ComparisonResult.NotEqual)]
     [InlineData(ComparisonResult.Greater)]
     [InlineData(ComparisonResult.Less)]
-    public void A_value_comparison_on_a_missing_key_is_false_for_every_operator(ComparisonResult result)
+    internal void A_value_comparison_on_a_missing_key_is_false_for_every_operator(ComparisonResult result)
     {
         Assert.False(Holds(new Is("missing", ComparisonTarget.Value, result, 0, "x")));
         Assert.False(Holds(new Is("missing", ComparisonTarget.Value, result, 0, "")));
@@ -26,7 +26,7 @@ public class TxnTests
     [InlineData(ComparisonTarget.CreateRevision)]
     [InlineData(ComparisonTarget.ModRevision)]
     [InlineData(ComparisonTarget.Lease)]
-    public void Other_comparisons_on_a_missing_key_or_an_empty_range_see_zeros(ComparisonTarget target)
+    internal void Other_comparisons_on_a_missing_key_or_an_empty_range_see_zeros(ComparisonTarget target)
     {
         foreach (var end in new[] { "", "\0", "n", "a" })
         {
@@ -43,7 +43,7 @@ public class TxnTests
     [InlineData(ComparisonTarget.CreateRevision, 3)]
     [InlineData(ComparisonTarget.ModRevision, 4)]
     [InlineData(ComparisonTarget.Lease, 0)]
-    public void Every_target_is_compared_by_every_operator(ComparisonTarget target, long actual)
+    internal void Every_target_is_compared_by_every_operator(ComparisonTarget target, long actual)
     {
         _store.Run(new Put("other"));
         _store.Run(new Put("a"));

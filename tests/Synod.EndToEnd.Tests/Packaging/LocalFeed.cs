@@ -57,7 +57,7 @@ internal sealed class LocalFeed : IDisposable
         return ZipFile.OpenRead(Assert.Single(System.IO.Directory.GetFiles(Packages, id + ".*.nupkg")));
     }
 
-    /// <summary>Packs all layers and the template into the folder.</summary>
+    /// <summary>Packs all libraries and the template into the folder.</summary>
     public async Task PackAllAsync()
     {
         var sources = Path.Combine(SynodExecutable.Root, "src");
@@ -75,25 +75,34 @@ internal sealed class LocalFeed : IDisposable
     /// <summary>Creates a program outside the repository that uses a package, and runs it.</summary>
     /// <param name="package">The id of the package.</param>
     /// <param name="code">The program.</param>
-    public async Task<string> RunProgramAsync(string package, string code)
+    /// <param name="isNative">Whether the program is compiled in advance.</param>
+    public async Task<string> RunProgramAsync(string package, string code, bool isNative)
     {
         var program = ProgramOf(package);
         await File.WriteAllTextAsync(Path.Combine(program, "Program.cs"), code);
         await File.WriteAllTextAsync(
             Path.Combine(program, "program.csproj"),
-            """
-            <Project Sdk="Microsoft.NET.Sdk">
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk{(code.Contains("WebApplication", StringComparison.Ordinal) ? ".Web" : "")}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net10.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
-                <UseAppHost>false</UseAppHost>
+                <UseAppHost>{isNative}</UseAppHost>
+                <PublishAot>{isNative}</PublishAot>
+                <InvariantGlobalization>true</InvariantGlobalization>
               </PropertyGroup>
             </Project>
             """);
         await DotnetAsync("add", program, "package", package);
-        return await DotnetAsync("run", "--project", program);
+        if (!isNative)
+        {
+            return await DotnetAsync("run", "--project", program);
+        }
+        var published = await DotnetAsync("publish", program, "-o", Path.Combine(program, "out"));
+        Assert.DoesNotContain("warning", published, StringComparison.Ordinal);
+        return await RunAsync(Path.Combine(program, "out", "program"));
     }
 
     /// <summary>Adds a source file of the repository to the program that uses a package.</summary>
@@ -103,6 +112,13 @@ internal sealed class LocalFeed : IDisposable
 
     /// <summary>Opens a package in the folder.</summary>
     public ZipArchive Open(string id) => ZipFile.OpenRead(PathOf(id));
+
+    /// <summary>The names of the assemblies that the build has put beside the program of a package.</summary>
+    public string[] AssembliesOfProgram(string package) =>
+    [
+        .. System.IO.Directory.GetFiles(Path.Combine(ProgramOf(package), "bin"), "*.dll", SearchOption.AllDirectories)
+            .Select(static path => Path.GetFileNameWithoutExtension(path)),
+    ];
 
     public string VersionOf(string id) => Path.GetFileNameWithoutExtension(PathOf(id))[(id.Length + 1)..];
 

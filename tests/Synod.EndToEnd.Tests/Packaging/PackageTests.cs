@@ -9,7 +9,23 @@ namespace Synod.EndToEnd.Tests.Packaging;
 /// </summary>
 public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
 {
+    private const string PrintCity =
+        """Console.WriteLine(await store.ReadAsync(async shop => (await shop.Customers.GetAsync("ada"))!.City));""";
+
+    private const string UseEmbeddedStore = """
+        await using var app = builder.Build();
+        await app.StartAsync();
+        var store = app.Services.GetRequiredService<Synod.Objects.Client.ObjectStore<Shop>>();
+        await store.WriteAsync(shop => Task.FromResult(++shop.Visits));
+        Console.WriteLine($"stored: {await store.ReadAsync(shop => Task.FromResult(shop.Visits))}");
+        await app.StopAsync();
+        class Shop { public int Visits { get; set; } }
+        """;
+
     private readonly LocalFeed _feed = new();
+    private readonly string _zeroMqUrl = $"tcp://127.0.0.1:{TestPorts.Take()}";
+    private readonly string _zeoUrl = $"zeo://127.0.0.1:{TestPorts.Take()}";
+    private bool _isNative;
 
     [Fact]
     [Trait("Category", "Long")]
@@ -42,6 +58,15 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     {
         await _feed.PackAllAsync();
         Assert.Equal("hello\nlocked, with fencing token True", await RunExampleAsync("Synod"));
+        Assert.Equal(
+            "Synod Synod.Aspire.Hosting Synod.Client Synod.Client.ZeroMq Synod.DistributedLock Synod.Objects.Client "
+            + "Synod.Objects.Embedding Synod.Orleans Synod.Paxos Synod.Simulation Synod.Templates",
+            string.Join(' ', Directory.GetFiles(_feed.Packages, "*.nupkg")
+                .Select(static path => Version().Replace(Path.GetFileName(path), "")).Order(StringComparer.Ordinal)));
+        Assert.Contains("Synod.Engine", _feed.AssembliesOfProgram("Synod"));
+        Assert.DoesNotContain(
+            _feed.AssembliesOfProgram("Synod"),
+            static name => name.Split('.').Intersect(["Objects", "Zeo", "ZooKeeper", "ZeroMq"]).Any());
 
         using var template = _feed.Open("Synod.Templates");
         AssertMetadata(template, "Synod.Templates");
@@ -74,14 +99,33 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
             ("builder.Build().Run();", "Console.WriteLine(synod.Resource.Name);")));
         _feed.AddToProgram("Synod.Simulation", "samples/Synod.Samples.StateMachine/Counter.cs");
         Assert.Equal("violations: 0", await RunExampleAsync("Synod.Simulation"));
-        await using var cluster = await TestCluster.StartAsync(output, 1);
+        await using var cluster = await StartServerAsync();
         var address = ("http://127.0.0.1:2379", cluster.Nodes[0].ClientUrl);
-        Assert.Equal("done: True\nlocked: True", await RunExampleAsync("Synod.Client", address));
-        Assert.Equal("locked", await RunExampleAsync("Synod.DistributedLock", address));
+        await RunExamplesOfClientsAsync(address);
+        Assert.Equal("Paris", await RunExampleAsync(
+            "Synod.Objects.Client",
+            ("zeo://10.0.0.1:8100,10.0.0.2:8100,10.0.0.3:8100", _zeoUrl),
+            ("class Shop", PrintCity + "class Shop")));
+        Assert.Contains("stored: 1", await RunExampleAsync(
+            "Synod.Objects.Embedding",
+            ("CreateBuilder(args)", """CreateBuilder(["--environment=Development", "--urls=http://127.0.0.1:0"])"""),
+            ("""("shop");""", """("shop");""" + UseEmbeddedStore)), StringComparison.Ordinal);
         var silo = await RunExampleAsync(
             "Synod.Orleans", address, ("siloPort: 11111", $"siloPort: {TestPorts.Take()}"),
             ("gatewayPort: 30000", $"gatewayPort: {TestPorts.Take()}"));
         Assert.Contains("the silo has joined", silo, StringComparison.Ordinal);
+    }
+
+    /// <summary>The object database and Orleans need reflection, and the other packages are tools.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task The_examples_of_the_algorithms_and_the_clients_run_with_Native_AOT()
+    {
+        await _feed.PackAllAsync();
+        _isNative = true;
+        Assert.Equal("chosen: hello", await RunExampleAsync("Synod.Paxos"));
+        await using var cluster = await StartServerAsync();
+        await RunExamplesOfClientsAsync(("http://127.0.0.1:2379", cluster.Nodes[0].ClientUrl));
     }
 
     [Claim("15")]
@@ -105,6 +149,17 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _feed.Dispose();
 
+    private Task<TestCluster> StartServerAsync() =>
+        TestCluster.StartAsync(output, 1, "--listen-zeromq-urls", _zeroMqUrl, "--listen-zeo-urls", _zeoUrl);
+
+    private async Task RunExamplesOfClientsAsync((string Old, string New) address)
+    {
+        Assert.Equal("done: True\nlocked: True", await RunExampleAsync("Synod.Client", address));
+        Assert.Equal("locked", await RunExampleAsync("Synod.DistributedLock", address));
+        Assert.Equal(
+            "hello\nlocked: True", await RunExampleAsync("Synod.Client.ZeroMq", ("tcp://127.0.0.1:5555", _zeroMqUrl)));
+    }
+
     private Task<string> RunExampleAsync(string id, params (string Old, string New)[] changes) =>
         RunExampleAsync(id, 0, changes);
 
@@ -113,14 +168,13 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     {
         using var package = _feed.Open(id);
         AssertMetadata(package, id);
-        Assert.Single(package.Entries, entry => entry.FullName.StartsWith("lib/net10.0/", StringComparison.Ordinal)
-            && entry.Name.EndsWith(".xml", StringComparison.Ordinal));
+        Assert.NotNull(package.GetEntry($"lib/net10.0/{(id == "Synod" ? "Synod.Embedding" : id)}.xml"));
         var code = Example().Matches(Read(package, "README.md"))[index].Groups[1].Value;
         foreach (var (old, @new) in changes)
         {
             code = code.Replace(old, @new, StringComparison.Ordinal);
         }
-        return (await _feed.RunProgramAsync(id, code)).TrimEnd();
+        return (await _feed.RunProgramAsync(id, code, _isNative)).TrimEnd();
     }
 
     private static void AssertMetadata(ZipArchive package, string id)
@@ -140,4 +194,7 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
 
     [GeneratedRegex(@"```csharp\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example();
+
+    [GeneratedRegex(@"\.\d.*")]
+    private static partial Regex Version();
 }

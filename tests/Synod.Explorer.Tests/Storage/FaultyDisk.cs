@@ -1,4 +1,4 @@
-using Synod.Contracts;
+using Synod.Storage.Disks;
 
 namespace Synod.Explorer.Tests.Storage;
 

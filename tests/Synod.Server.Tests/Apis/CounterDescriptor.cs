@@ -5,6 +5,7 @@ using Synod.Hosting;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
+using Synod.Node.Stores.Groups;
 using Synod.Server.Serving;
 using Synod.Server.Serving.Apis;
 

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 
 namespace Synod.Server.Tests.Trust;
 

@@ -1,7 +1,7 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
+using Synod.Node.Settings;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Machines;

@@ -1,8 +1,8 @@
 using System.Text;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
+using Synod.Node.Settings;
 using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Registers;
 using Synod.Simulation.WholeNodes;

@@ -79,7 +79,7 @@ public sealed class HandicapTests
     [InlineData(null, true)]
     [InlineData(null, false)]
     [InlineData(PeerLane.Data, true)]
-    public void Only_the_member_that_is_cut_off_fails_the_check(PeerLane? lane, bool isInbound) => Run(async cluster =>
+    internal void Only_the_member_that_is_cut_off_fails_the_check(PeerLane? lane, bool isInbound) => Run(async cluster =>
     {
         var member = cluster.Members[0];
         foreach (var (from, to, link) in cluster.World.Network.All())

@@ -1,7 +1,7 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Relay;
 using Synod.Node.Proofs;
 using Synod.Node.Stores.Registers;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;

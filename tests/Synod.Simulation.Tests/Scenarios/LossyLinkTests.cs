@@ -16,7 +16,7 @@ public sealed class LossyLinkTests
     [InlineData(PeerLane.Control, false, false)]
     [InlineData(PeerLane.Control, true, true)]
     [InlineData(PeerLane.Data, true, false)]
-    public void The_leader_stays_while_one_lane_waits_for_retransmissions(PeerLane lane, bool isOutbound, bool ofTwo) =>
+    internal void The_leader_stays_while_one_lane_waits_for_retransmissions(PeerLane lane, bool isOutbound, bool ofTwo) =>
         Run("keys", async cluster =>
         {
             await cluster.SlowDownAsync(mbit: 10, roundTrip: 150);

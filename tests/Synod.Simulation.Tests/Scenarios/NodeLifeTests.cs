@@ -3,6 +3,7 @@ using Synod.Hosting;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Logging;
+using Synod.Node.Settings;
 using Synod.Node.Stores.Blobs;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Files;

@@ -1,7 +1,6 @@
 using Synod.Blobs.Placement;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
+using Synod.Node.Settings;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Shares;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
-using Synod.Hosting.Cluster;
 using Synod.Node.Discovery;
+using Synod.Node.Settings;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Files;

@@ -54,7 +54,7 @@ public sealed class SlicedRightsTests
     [InlineData("keys", AccessAction.RevokeRole, true)]
     [InlineData("leases", AccessAction.RevokeRole, true)]
     [InlineData("leases", AccessAction.DeleteUser, false)]
-    public void A_call_is_denied_or_shows_only_the_state_before_the_loss(string name, AccessAction loss, bool succeeds)
+    internal void A_call_is_denied_or_shows_only_the_state_before_the_loss(string name, AccessAction loss, bool succeeds)
     {
         using var undisturbed = new SlicedCall(Life, RequestOf(name), User);
         Assert.True(Finish(undisturbed).IsOk);

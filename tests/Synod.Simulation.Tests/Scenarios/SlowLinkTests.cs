@@ -8,6 +8,7 @@ using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
 using Xunit.Abstractions;
 using static Synod.Simulation.Tests.SlowCluster;
+using Answer = Synod.Simulation.WholeNodes.Clients.Answer;
 
 namespace Synod.Simulation.Tests;
 

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
@@ -8,6 +7,7 @@ using Synod.Simulation.Clients;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 using Synod.Storage.Snapshots;
 

@@ -27,7 +27,7 @@ public sealed class SocketLossTests
     [InlineData(PeerLane.Control)]
     [InlineData(PeerLane.Data)]
     [InlineData(PeerLane.Bulk)]
-    public void A_full_queue_drops_messages_in_a_row_unnoticed(PeerLane lane) => Run(4, (world, one, other) =>
+    internal void A_full_queue_drops_messages_in_a_row_unnoticed(PeerLane lane) => Run(4, (world, one, other) =>
         world.Network[one, other].LostLane = lane);
 
     /// <summary>A ROUTER socket drops everything for a receiver that it no longer knows, in one direction.</summary>

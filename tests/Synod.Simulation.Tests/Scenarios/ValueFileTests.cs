@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Engine.Snapshots;
 using Synod.KeyValue.Values;
 using Synod.Paxos.Multi;
@@ -6,6 +5,7 @@ using Synod.Simulation.Load;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Tests;
 

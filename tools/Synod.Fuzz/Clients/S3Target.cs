@@ -7,9 +7,9 @@ using Synod.Api.S3;
 using Synod.Fuzz.Nodes;
 using Synod.Hosting;
 using Synod.Hosting.Http;
-using Synod.Hosting.Limits;
 using Synod.Hosting.Security;
 using Synod.KeyValue.Access;
+using Synod.Node.Limits;
 
 namespace Synod.Fuzz.Clients;
 

@@ -5,6 +5,7 @@ using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Memory;
 

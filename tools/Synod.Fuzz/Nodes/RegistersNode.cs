@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Storage;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
 using Synod.Engine.Groups;

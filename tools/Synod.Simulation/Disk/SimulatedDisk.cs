@@ -1,11 +1,11 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Clients;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Disk;
 
 /// <summary>A fault for one request.</summary>
-public enum DiskFault
+internal enum DiskFault
 {
     /// <summary>None.</summary>
     None,
@@ -30,7 +30,7 @@ public enum DiskFault
 /// <see cref="CompletesByHand"/> the scheduler completes them one by one: the oldest first, but what is done beside
 /// apart.
 /// </summary>
-public sealed class SimulatedDisk : IDisk
+internal sealed class SimulatedDisk : IDisk
 {
     /// <summary>The text in every error that the simulator causes on purpose.</summary>
     internal const string FaultText = "simulated fault";

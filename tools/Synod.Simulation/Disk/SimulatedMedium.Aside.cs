@@ -3,7 +3,7 @@ using Synod.Paxos;
 namespace Synod.Simulation.Disk;
 
 /// <content>Files that grow beside the others and get their name when they are finished.</content>
-public sealed partial class SimulatedMedium
+internal sealed partial class SimulatedMedium
 {
     private sealed class UnfinishedFile
     {

@@ -1,9 +1,9 @@
-using Synod.Contracts;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Disk;
 
 /// <summary>What a crash does to the sectors of a write that was under way.</summary>
-public enum TornWrite
+internal enum TornWrite
 {
     /// <summary>Each sector at random: old, new, or garbage.</summary>
     Random,
@@ -31,7 +31,7 @@ public enum TornWrite
 /// (the cache) and what a loss of power leaves (the medium). All chance comes from the draws handed in.
 /// </summary>
 /// <param name="draw">Random 64-bit draws from the world's seed.</param>
-public sealed partial class SimulatedMedium(Func<ulong> draw)
+internal sealed partial class SimulatedMedium(Func<ulong> draw)
 {
     /// <summary>What is written whole or not at all.</summary>
     public const int SectorBytes = 512;

@@ -1,4 +1,4 @@
-using Synod.Contracts;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Disk;
 
@@ -6,7 +6,7 @@ namespace Synod.Simulation.Disk;
 /// A file that is never synced. It outlives a killed process as it is; a loss of power brings back what the kernel
 /// wrote out last, which is older.
 /// </summary>
-public sealed class SimulatedUnsyncedFile : IUnsyncedFile
+internal sealed class SimulatedUnsyncedFile : IUnsyncedFile
 {
     private const int WritesBeforeWriteOut = 64;
 

@@ -1,8 +1,8 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Nodes;
 

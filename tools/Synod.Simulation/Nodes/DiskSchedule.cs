@@ -1,7 +1,7 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Nodes;
 

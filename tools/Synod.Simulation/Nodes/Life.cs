@@ -11,6 +11,7 @@ using Synod.Simulation.Disk;
 using Synod.Simulation.Network;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;

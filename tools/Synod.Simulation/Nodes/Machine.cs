@@ -4,6 +4,7 @@ using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
+using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 using Synod.Storage.Recovery;
 

@@ -1,6 +1,4 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
-using Synod.Hosting.Discovery;
 using Synod.Node.Settings;
 using Synod.Simulation.WholeNodes.Files;
 

@@ -1,6 +1,6 @@
 using Synod.Blobs.Placement;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Files;

@@ -126,7 +126,7 @@ internal sealed class NodeWorldOptions
     public IChangeFunction Function { get; set; } = new SwapFunction();
 
     /// <summary>Replaces the code of the further groups. The clients of a world need the default.</summary>
-    public Func<SimulatedProcess, Hosting.GroupOptions>? OwnGroup { get; init; }
+    public Func<SimulatedProcess, GroupOptions>? OwnGroup { get; init; }
 
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
     public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>

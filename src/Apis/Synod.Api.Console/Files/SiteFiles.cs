@@ -5,8 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace Synod.Api.Console.Files;
 
 /// <summary>The static files of the console and the explorer. They use no memory until they are requested.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SiteFiles
+internal sealed class SiteFiles
 {
     /// <summary>What a build without the explorer says.</summary>
     public const string NoExplorer =

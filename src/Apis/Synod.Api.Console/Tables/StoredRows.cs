@@ -1,6 +1,6 @@
 using Synod.Api.Console.Data;
-using Synod.Contracts;
 using Synod.Contracts.Typed;
+using Synod.Paxos;
 using static System.FormattableString;
 
 namespace Synod.Api.Console.Tables;

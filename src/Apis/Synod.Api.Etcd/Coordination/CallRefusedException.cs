@@ -3,8 +3,7 @@ using Synod.Api.Etcd.Hosting;
 namespace Synod.Api.Etcd.Coordination;
 
 /// <summary>A step of a call failed. The call ends with this status.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CallRefusedException : Exception
+internal sealed class CallRefusedException : Exception
 {
     internal CallRefusedException(GrpcStatus status)
         : base(status.Message) => Status = status;

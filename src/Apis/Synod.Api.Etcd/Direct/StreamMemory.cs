@@ -1,4 +1,4 @@
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Etcd.Direct;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Etcd.Hosting;
 

@@ -6,17 +6,16 @@ using Synod.Api.Etcd.Services;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Hosting.Http;
-using Synod.Hosting.Limits;
 using Synod.Hosting.Security;
 using Synod.KeyValue;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>
 /// The etcd v3 API: gRPC, the same calls as JSON over HTTP, and etcd's pages for health and debugging.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdApi : IHttpApi
+internal sealed class EtcdApi : IHttpApi
 {
     /// <summary>
     /// The time for open streams to end before the host closes connections. Kestrel drops the status of a stream that

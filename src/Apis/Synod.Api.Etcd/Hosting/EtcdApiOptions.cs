@@ -1,13 +1,12 @@
-using Synod.Hosting.Limits;
 using Synod.KeyValue.Commands;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>
 /// Limits of the etcd API. A request that exceeds a limit is refused with a status that names the limit.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdApiOptions
+internal sealed class EtcdApiOptions
 {
     /// <summary>The quota of the store in bytes, for <c>Maintenance.Status</c>; 0 if there is none.</summary>
     public long StoreQuotaBytes { get; init; }
@@ -118,5 +117,5 @@ public sealed class EtcdApiOptions
         (Ledger ?? new()).Claim("etcd", purpose, wantedBytes, (long)messagesLeast * MessageBytesMax);
 
     /// <summary>Gets a new peer URL, the present ones, and whether a member moves. Returns a reason or null.</summary>
-    internal Func<Synod.Hosting.Cluster.NodeUrl, IEnumerable<string>, bool, string?>? RefusalOfPeerUrl { get; init; }
+    internal Func<Synod.Node.Settings.NodeUrl, IEnumerable<string>, bool, string?>? RefusalOfPeerUrl { get; init; }
 }

@@ -4,8 +4,7 @@ using System.Text;
 namespace Synod.Api.Etcd.Hosting;
 
 /// <summary>The status codes of gRPC, with the meanings that gRPC defines.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GrpcCode
+internal enum GrpcCode
 {
     /// <summary>The call succeeded.</summary>
     Ok = 0,
@@ -74,8 +73,7 @@ internal static class GrpcCodeNames
 /// <summary>The result of a call.</summary>
 /// <param name="Code">The code.</param>
 /// <param name="Message">The message. Clients compare it with etcd's messages, so it must be exact.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GrpcStatus(GrpcCode Code, string Message)
+internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
 {
     private static readonly string[] CodeTexts =
         [.. Enumerable.Range(0, 17).Select(i => i.ToString(CultureInfo.InvariantCulture))];

@@ -5,8 +5,8 @@ using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
-using Synod.Hosting.Cluster;
 using Synod.KeyValue;
+using Synod.Node.Settings;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Api.Etcd.Services;

@@ -11,8 +11,7 @@ namespace Synod.Api.Redis.Changes;
 /// Executes Redis commands as changes of registers. The outcome of a change is the answer in Redis's protocol. The
 /// result depends only on the register and the command.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RedisChanges : IChangeFunction, IRegisterClasses
+internal sealed class RedisChanges : IChangeFunction, IRegisterClasses
 {
     private static readonly byte[] Ok = "+OK\r\n"u8.ToArray();
     private static readonly byte[] Malformed = "-ERR the change is malformed\r\n"u8.ToArray();

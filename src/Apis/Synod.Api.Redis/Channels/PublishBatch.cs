@@ -1,6 +1,6 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Channels;
 

@@ -4,7 +4,7 @@ using System.Text;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Channels;

@@ -3,7 +3,7 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Hosting.Limits;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Channels;
 

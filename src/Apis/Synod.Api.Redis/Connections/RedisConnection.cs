@@ -8,8 +8,8 @@ using Synod.Api.Redis.Sessions;
 using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
-using Synod.Hosting.Relay;
 using Synod.Hosting.Serving;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Registers.Requests;
 
 namespace Synod.Api.Redis.Connections;

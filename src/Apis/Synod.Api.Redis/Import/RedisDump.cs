@@ -10,12 +10,10 @@ namespace Synod.Api.Redis.Import;
 /// <param name="Database">Its database.</param>
 /// <param name="Key">Its name.</param>
 /// <param name="Commands">The commands that create it if it does not exist, each with its name and arguments.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DumpedKey(int Database, ReadOnlyMemory<byte> Key, IReadOnlyList<IReadOnlyList<byte[]>> Commands);
+internal sealed record DumpedKey(int Database, ReadOnlyMemory<byte> Key, IReadOnlyList<IReadOnlyList<byte[]>> Commands);
 
 /// <summary>The data files of Redis up to version 8 or of Valkey. All their keys are read into memory.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RedisDump
+internal sealed class RedisDump
 {
     private const int ShownKeyMax = 100;
 

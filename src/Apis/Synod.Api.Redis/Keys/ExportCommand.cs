@@ -2,6 +2,7 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Hosting.Backup;
+using Synod.Node.Stores.Registers;
 using Synod.Registers;
 
 namespace Synod.Api.Redis.Keys;

@@ -3,6 +3,7 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Contracts;
+using Synod.Paxos;
 
 namespace Synod.Api.Redis.Members;
 

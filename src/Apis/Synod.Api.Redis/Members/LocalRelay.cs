@@ -1,4 +1,4 @@
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Paxos;
 
 namespace Synod.Api.Redis.Members;

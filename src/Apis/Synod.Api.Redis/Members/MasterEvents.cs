@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Sessions;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Members;
 

@@ -1,6 +1,6 @@
 using Synod.Contracts.Messages;
 using Synod.Hosting.Limits;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Members;
 

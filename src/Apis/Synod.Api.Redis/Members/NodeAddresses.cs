@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Synod.Api.Redis.Sessions;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Members;
 

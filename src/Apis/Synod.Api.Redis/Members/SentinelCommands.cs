@@ -3,7 +3,7 @@ using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
-using Synod.Hosting.Relay;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Members;
 

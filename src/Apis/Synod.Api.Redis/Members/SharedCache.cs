@@ -1,6 +1,6 @@
 using System.Text;
-using Synod.Hosting.Limits;
-using Synod.Hosting.Relay;
+using Synod.Node.Limits;
+using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Members;
 

@@ -6,16 +6,14 @@ namespace Synod.Api.Redis.Protocol;
 /// <summary>A command of a <see cref="CommandFile"/>.</summary>
 /// <param name="Line">The line at which it begins, from 1.</param>
 /// <param name="Words">Its name and arguments.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FileCommand(long Line, IReadOnlyList<byte[]> Words);
+internal readonly record struct FileCommand(long Line, IReadOnlyList<byte[]> Words);
 
 /// <summary>
 /// Reads a file of commands: in the format of the Redis protocol, or one on each line as people type them. It skips
 /// a byte order mark, blank lines and lines that begin with <c>#</c>. Lines can end with or without a carriage return.
 /// </summary>
 /// <param name="stream">The file, at its beginning.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandFile(Stream stream)
+internal sealed class CommandFile(Stream stream)
 {
     private const int WordsMax = 1 << 20;
     private const int WordBytesMax = 64 << 20;

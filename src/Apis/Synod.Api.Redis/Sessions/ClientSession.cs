@@ -3,6 +3,7 @@ using System.Net;
 using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Transactions;
+using Synod.Node.Stores.Registers;
 
 namespace Synod.Api.Redis.Sessions;
 
@@ -74,7 +75,7 @@ internal sealed class ClientSession(long id, EndPoint? remote, EndPoint? local, 
     public Transaction Transaction { get; } = new();
 
     /// <summary>The export in progress, or null.</summary>
-    public Hosting.Backup.WholeTransactions? Export { get; set; }
+    public WholeTransactions? Export { get; set; }
 
     /// <summary>Whether the connection closes after the written answers are sent.</summary>
     public bool IsClosing { get; set; }

@@ -4,8 +4,8 @@ using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
-using Synod.Hosting;
 using Synod.Hosting.Cluster;
+using Synod.Hosting.Product;
 using Synod.Registers;
 using Synod.Registers.Copies;
 

@@ -1,4 +1,5 @@
 using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Zeo.Connections;
 

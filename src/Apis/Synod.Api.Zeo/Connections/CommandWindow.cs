@@ -1,5 +1,5 @@
 using System.Threading.RateLimiting;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Zeo.Connections;
 

@@ -1,6 +1,6 @@
 using MessagePack;
 using Synod.Api.Zeo.Protocol;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.Objects;
 using Synod.Objects.Storage;
 using Synod.Objects.Transactions;

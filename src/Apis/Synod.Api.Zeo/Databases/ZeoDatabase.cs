@@ -1,6 +1,6 @@
 using Synod.Api.Zeo.Connections;
-using Synod.Hosting;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
+using Synod.Node.Stores.Groups;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
 using Synod.Objects.Storage;
@@ -10,8 +10,7 @@ namespace Synod.Api.Zeo.Databases;
 /// <summary>A database that ZEO clients can use. Add its group to the node.</summary>
 /// <param name="name">The name that clients give, usually <c>1</c>.</param>
 /// <param name="time">The clock of this node; null for that of the system.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ZeoDatabase(string name, TimeProvider? time = null)
+internal sealed class ZeoDatabase(string name, TimeProvider? time = null)
 {
     private const string GroupPrefix = "objects-";
 

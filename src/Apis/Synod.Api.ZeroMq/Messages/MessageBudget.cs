@@ -1,4 +1,5 @@
 using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Messages;

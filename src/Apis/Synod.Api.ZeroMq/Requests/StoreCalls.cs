@@ -104,8 +104,7 @@ internal sealed class StoreCalls(KeyValueNode node, int requestBytesMax)
 }
 
 /// <summary>A step of a request failed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestFailedException : Exception
+internal sealed class RequestFailedException : Exception
 {
     internal RequestFailedException(Failure failure)
         : base($"The node could not end the request: {failure}.") => Failure = failure;

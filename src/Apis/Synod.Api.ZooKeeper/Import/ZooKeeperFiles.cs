@@ -12,12 +12,10 @@ namespace Synod.Api.ZooKeeper.Import;
 /// <param name="Sessions">The sessions. They cannot be resumed, and expire after their timeouts.</param>
 /// <param name="Zxid">The last transaction of ZooKeeper.</param>
 /// <param name="Notes">Sentences about what is left out or does not work.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ImportSummary(int Nodes, int Sessions, long Zxid, IReadOnlyList<string> Notes);
+internal sealed record ImportSummary(int Nodes, int Sessions, long Zxid, IReadOnlyList<string> Notes);
 
 /// <summary>Reads the snapshots and logs of a ZooKeeper server that does not run.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ZooKeeperFiles
+internal static class ZooKeeperFiles
 {
     private const string Folder = "version-2";
 

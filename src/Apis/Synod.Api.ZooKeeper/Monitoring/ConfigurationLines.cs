@@ -1,4 +1,4 @@
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using static Synod.Api.ZooKeeper.Monitoring.FourLetterWords;
 
 namespace Synod.Api.ZooKeeper.Monitoring;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Synod.Api.ZooKeeper.Connections;
-using Synod.Hosting;
 using Synod.Hosting.Metrics;
+using Synod.Hosting.Product;
 using Synod.Hosting.Serving;
 using Synod.ZooKeeper.Clients;
 

@@ -4,8 +4,7 @@ using Synod.Paxos;
 namespace Synod.Contracts.Frames;
 
 /// <summary>The result of decoding a frame.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FrameDecoding
+internal enum FrameDecoding
 {
     /// <summary>A complete frame with the correct checksum.</summary>
     Whole,
@@ -28,8 +27,7 @@ public enum FrameDecoding
 /// <param name="Kind">
 /// The purpose of the frame. A newer version can send a kind that this version does not know.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FrameHeader(uint Checksum, int PayloadBytes, FrameKind Kind)
+internal readonly record struct FrameHeader(uint Checksum, int PayloadBytes, FrameKind Kind)
 {
     /// <summary>Header and payload together.</summary>
     public int FrameBytes => FrameCodec.HeaderBytes + PayloadBytes;
@@ -47,8 +45,7 @@ public readonly record struct FrameHeader(uint Checksum, int PayloadBytes, Frame
 /// Length and kind have a checksum of their own, which is verified before the payload arrives. Otherwise a damaged
 /// length would make the reader treat later frames as payload, and deliver nothing until that many bytes had arrived.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FrameCodec
+internal static class FrameCodec
 {
     /// <summary>Bytes before the payload.</summary>
     public const int HeaderBytes = 12;

@@ -4,8 +4,7 @@ namespace Synod.Contracts.Frames;
 /// The purpose of a frame. A reader skips unknown kinds, because a later feature level can add kinds within the same
 /// protocol version.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FrameKind : byte
+internal enum FrameKind : byte
 {
     /// <summary>Never sent, so that zeroed memory is not a valid frame.</summary>
     None = 0,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Frames;
 
@@ -18,8 +19,7 @@ namespace Synod.Contracts.Frames;
 /// The header and the Refusal are the same in all versions, so that an old and a new node can tell each other why they
 /// disconnect. Later versions can append fields to a body; unknown fields are ignored.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandshakeCodec
+internal static class HandshakeCodec
 {
     /// <summary>The protocol version of this code.</summary>
     public const ushort Version = 3;

@@ -4,8 +4,7 @@ namespace Synod.Contracts.Frames;
 /// The kind of a handshake message. The dialing node sends a Hello, the other node answers with its own Hello, and the
 /// dialing node confirms with a Welcome. Either node can send a Refusal instead.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HandshakeKind : byte
+internal enum HandshakeKind : byte
 {
     /// <summary>Never sent.</summary>
     None = 0,
@@ -34,24 +33,21 @@ public enum HandshakeKind : byte
 /// <param name="Incarnation">The sender's incarnation, as assigned by the cluster.</param>
 /// <param name="FeatureLevel">The highest feature level that the sender supports.</param>
 /// <param name="Identity">The identity of the sender's data directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Hello(
+internal readonly record struct Hello(
     ulong ClusterId, uint From, uint To, byte Lane, uint Incarnation, uint FeatureLevel, UInt128 Identity);
 
 /// <summary>One message of the handshake.</summary>
 /// <param name="Kind">The kind of the message.</param>
 /// <param name="Hello">In a Hello: its contents.</param>
 /// <param name="Reason">In a Refusal: the reason.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HandshakeMessage(HandshakeKind Kind, Hello Hello, string? Reason)
+internal readonly record struct HandshakeMessage(HandshakeKind Kind, Hello Hello, string? Reason)
 {
     /// <summary>In an Inquiry: its body, which only the host understands.</summary>
     public byte[]? Body { get; init; }
 }
 
 /// <summary>The result of decoding a handshake message.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HandshakeDecoding
+internal enum HandshakeDecoding
 {
     /// <summary>A complete message with the correct checksum.</summary>
     Whole,

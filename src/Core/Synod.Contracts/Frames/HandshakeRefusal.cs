@@ -1,8 +1,7 @@
 namespace Synod.Contracts.Frames;
 
 /// <summary>Why a handshake fails. The rate of log lines is limited for each kind separately.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusalKind
+internal enum RefusalKind
 {
     /// <summary>The other node belongs to another cluster.</summary>
     WrongCluster,
@@ -47,8 +46,7 @@ public enum RefusalKind
 /// <summary>The refusal of a connection.</summary>
 /// <param name="Kind">The kind, which limits the rate of log lines.</param>
 /// <param name="Reason">The reason that the other node receives.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandshakeRefusal(RefusalKind Kind, string Reason)
+internal sealed record HandshakeRefusal(RefusalKind Kind, string Reason)
 {
     /// <summary>The refusal while the owner has not processed earlier connections.</summary>
     public static HandshakeRefusal Busy { get; } = new(

@@ -9,8 +9,7 @@ namespace Synod.Contracts.Frames;
 /// </summary>
 /// <param name="options">This node.</param>
 /// <param name="isMember">Whether a node is a member at present.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> isMember)
+internal sealed class HandshakeRules(PeerLinkOptions options, Func<NodeId, bool> isMember)
 {
     private string OwnName => options.NameOf(options.Self);
 

@@ -8,8 +8,7 @@ namespace Synod.Contracts.Frames;
 /// The reason that a node sends when it refuses a peer: UTF-8, truncated to <see cref="BytesMax"/>. The receiver logs
 /// it, so reading replaces control characters; otherwise a peer could forge log lines.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RefusalText
+internal static class RefusalText
 {
     /// <summary>The longest text, in bytes.</summary>
     public const int BytesMax = 512;

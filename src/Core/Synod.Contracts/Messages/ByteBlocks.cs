@@ -10,8 +10,7 @@ namespace Synod.Contracts.Messages;
 /// copies caused its longest pauses. Blocks are on the large object heap, which has no young generation. They are not
 /// pinned, because the stores fill the pinned heap, and the garbage of a heap grows with its size (decision 0025).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteBlocks
+internal sealed class ByteBlocks
 {
     /// <summary>
     /// The size of a block. A reference to one slice keeps the whole block alive, so a block is no larger than a frame

@@ -12,8 +12,7 @@ namespace Synod.Contracts.Messages;
 /// in the decree when a new leader proposes it again, and when peers receive it. Otherwise members could disagree about
 /// which leases had ended.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FirstFormatDecree
+internal static class FirstFormatDecree
 {
     /// <summary>Reads the decree. Returns false if the value is malformed.</summary>
     /// <param name="value">The value of a decree of kind <see cref="DecreeKind.FirstFormat"/>.</param>

@@ -7,8 +7,7 @@ namespace Synod.Contracts.Messages;
 /// Encodes and decodes the messages of the log: kind, length of the fields, fields. The length allows an older node to
 /// skip a kind that it does not know.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MessageCodec
+internal static class MessageCodec
 {
     /// <summary>The most entries in one page of a promise. A message with more is malformed.</summary>
     public const int PromiseEntriesMax = 1 << 20;

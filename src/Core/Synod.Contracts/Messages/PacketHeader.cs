@@ -9,8 +9,7 @@ namespace Synod.Contracts.Messages;
 /// <param name="Group">The number of the group that the log belongs to.</param>
 /// <param name="Configuration">The sender's configuration number.</param>
 /// <param name="Incarnation">The sender's incarnation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PacketHeader(uint Group, ulong Configuration, uint Incarnation)
+internal readonly record struct PacketHeader(uint Group, ulong Configuration, uint Incarnation)
 {
     /// <summary>The size of a header in bytes.</summary>
     public const int Length = PacketStart.Bytes + 4 + 8 + 4;

@@ -1,8 +1,7 @@
 namespace Synod.Contracts.Messages;
 
 /// <summary>The kind of a packet between members. The numbers are on the wire: none is ever reused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PacketKind : byte
+internal enum PacketKind : byte
 {
     /// <summary>Messages of the replica of one log.</summary>
     Log = 1,

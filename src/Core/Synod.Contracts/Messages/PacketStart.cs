@@ -4,8 +4,7 @@ namespace Synod.Contracts.Messages;
 /// The first two bytes of every packet: its kind, and the version of that kind's format. Each kind can change its
 /// format independently.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PacketStart
+internal static class PacketStart
 {
     /// <summary>The number of bytes before the fields of a packet.</summary>
     public const int Bytes = 2;

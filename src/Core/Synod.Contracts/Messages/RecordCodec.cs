@@ -6,8 +6,7 @@ namespace Synod.Contracts.Messages;
 /// <summary>
 /// Encodes and decodes the durable records of a replica. The journal adds number, configuration and checksum.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordCodec
+internal static class RecordCodec
 {
     /// <summary>
     /// The first byte of an acceptance. <see cref="StateRecordKind.Accepted"/> itself is the first byte of acceptances

@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Contracts.Messages;
 
 /// <summary>The kind of a <see cref="SnapshotPacket"/>. Peers exchange the numbers, so they never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotMessageKind : byte
+internal enum SnapshotMessageKind : byte
 {
     /// <summary>
     /// Offers a snapshot to a peer that asked for decrees which the sender's journal no longer has. The message
@@ -32,8 +31,7 @@ public enum SnapshotMessageKind : byte
 /// <param name="Offset">In Fetch and Piece: the position of the bytes.</param>
 /// <param name="Length">In Offer and Piece: the length of the snapshot.</param>
 /// <param name="Bytes">In Piece: at least one byte.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotPacket(
+internal readonly record struct SnapshotPacket(
     SnapshotMessageKind Kind, ulong ClusterId, Slot Slot, long Offset, long Length, ReadOnlyMemory<byte> Bytes)
 {
     /// <summary>The most bytes in one Piece.</summary>

@@ -37,8 +37,7 @@ internal enum AppliedKind
 /// </summary>
 /// <param name="group">The group that the log belongs to.</param>
 /// <param name="machine">The state machine. It is empty, or it has loaded the state that it keeps on disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicatedState(uint group, IStateMachine machine)
+internal sealed class ReplicatedState(uint group, IStateMachine machine)
 {
     /// <summary>
     /// The state machine has already stored the effects of all slots up to here, so they are not applied again.

@@ -5,29 +5,24 @@ using Synod.Paxos;
 namespace Synod.Engine.Discovery;
 
 /// <summary>What an instance without a cluster does after a round of greetings.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SearchStep;
+internal abstract record SearchStep;
 
 /// <summary>It greets again.</summary>
 /// <param name="Reason">What it waits for, in one line for the operator.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeepSearching(string Reason) : SearchStep;
+internal sealed record KeepSearching(string Reason) : SearchStep;
 
 /// <summary>It asks a member to add it.</summary>
 /// <param name="PeerUrl">The address of that member.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AskToJoin(string PeerUrl) : SearchStep;
+internal sealed record AskToJoin(string PeerUrl) : SearchStep;
 
 /// <summary>It starts as a member.</summary>
 /// <param name="List">A chosen list that names it.</param>
 /// <param name="Own">Its entry.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StartAsMember(MemberList List, MemberEntry Own) : SearchStep;
+internal sealed record StartAsMember(MemberList List, MemberEntry Own) : SearchStep;
 
 /// <summary>It founds a cluster.</summary>
 /// <param name="Greeting">Its greeting from now on, with the founders.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StartAsFounder(Greeting Greeting) : SearchStep;
+internal sealed record StartAsFounder(Greeting Greeting) : SearchStep;
 
 /// <summary>
 /// Decides whether an instance without a cluster joins one, founds one, or waits. It founds only if every address
@@ -38,8 +33,7 @@ public sealed record StartAsFounder(Greeting Greeting) : SearchStep;
 /// <param name="memory">
 /// An address that has answered counts for this time, although the source does not list it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterSearch(Instance self, int founders, TimeSpan memory)
+internal sealed class ClusterSearch(Instance self, int founders, TimeSpan memory)
 {
     private const int AddressesMax = 4 * Configuration.MembersMax;
 

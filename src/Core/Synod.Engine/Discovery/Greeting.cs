@@ -6,8 +6,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Discovery;
 
 /// <summary>How far an instance has come. The numbers are on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum InstanceStage : byte
+internal enum InstanceStage : byte
 {
     /// <summary>It belongs to no cluster, and would found or join one.</summary>
     Empty = 1,
@@ -23,14 +22,12 @@ public enum InstanceStage : byte
 /// <param name="Identity">The identity of its data directory. Without one it is a random number.</param>
 /// <param name="Name">The name that it wants or has.</param>
 /// <param name="PeerUrl">Where the others reach it now.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Instance(DataIdentity Identity, string Name, string PeerUrl);
+internal sealed record Instance(DataIdentity Identity, string Name, string PeerUrl);
 
 /// <summary>What an instance tells each address that it has discovered, and what it gets as the answer.</summary>
 /// <param name="From">The instance.</param>
 /// <param name="Stage">How far it has come.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Greeting(Instance From, InstanceStage Stage)
+internal sealed record Greeting(Instance From, InstanceStage Stage)
 {
     /// <summary>No other inquiry begins with these bytes. The last one is the version.</summary>
     private static ReadOnlySpan<byte> Magic => [0xff, 0xff, 0xff, 0xff, 1];

@@ -6,8 +6,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Discovery;
 
 /// <summary>What a greeting means for the host of a running node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GreetingEffect
+internal enum GreetingEffect
 {
     /// <summary>Nothing is left to do.</summary>
     None,
@@ -33,8 +32,7 @@ public enum GreetingEffect
 /// <param name="self">This instance, with the identity of its directory.</param>
 /// <param name="founding">The greeting with which it founds its cluster, or null.</param>
 /// <param name="revision">Returns the revision of the node's keys.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GreetingHandler(StateMachineNode node, Instance self, Greeting? founding, Func<long> revision)
+internal sealed class GreetingHandler(StateMachineNode node, Instance self, Greeting? founding, Func<long> revision)
 {
     /// <summary>Half of what a restore or a recovery skips by default.</summary>
     private const long JumpMin = 500_000_000;

@@ -11,8 +11,7 @@ namespace Synod.Engine.Groups;
 /// <param name="identity">The identity of the node's data directory.</param>
 /// <param name="wakeCore">Wakes the core actor of group 0.</param>
 /// <param name="startSharing">Starts the actor of the shared links. The core actor calls it once.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity, Action wakeCore, Action startSharing)
+internal sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity, Action wakeCore, Action startSharing)
     : IPeers
 {
     private readonly IPeers _direct = shared.Links;

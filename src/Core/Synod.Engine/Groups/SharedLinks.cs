@@ -15,8 +15,7 @@ namespace Synod.Engine.Groups;
 /// that group, on every lane. Until that identity arrives, frames of the group are ignored on that lane. So frames of a
 /// process that lost the group's directory are never mistaken for frames of the previous process.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SharedLinks
+internal sealed class SharedLinks
 {
     private const int EventsPerTurn = 1024;
     private const int ChangesMax = 1024;

@@ -2,8 +2,7 @@ namespace Synod.Engine.Lifecycle;
 
 /// <summary>Decides whether a node's copy of the object store is ready. Any thread may use it.</summary>
 /// <param name="metadata">The registers of the object store.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChunkCopy(RegisterCopy metadata)
+internal sealed class ChunkCopy(RegisterCopy metadata)
 {
     private ulong _writtenUnder;
 

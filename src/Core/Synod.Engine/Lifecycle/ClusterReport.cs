@@ -7,8 +7,7 @@ namespace Synod.Engine.Lifecycle;
 /// <summary>What a node tells another one about its cluster, in an inquiry or in the answer to it.</summary>
 /// <param name="List">The newest member list that the node knows.</param>
 /// <param name="ReadyVoters">The voters that the node is connected to; empty without a leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterReport(MemberList List, IReadOnlyList<NodeId> ReadyVoters)
+internal sealed record ClusterReport(MemberList List, IReadOnlyList<NodeId> ReadyVoters)
 {
     /// <summary>Encodes the report of a running node; empty if it has no cluster yet.</summary>
     public static byte[] Write(MemberBoard board)

@@ -6,8 +6,7 @@ namespace Synod.Engine.Lifecycle;
 /// <summary>Decides whether a running cluster has a place for a data directory that is new or damaged.</summary>
 /// <param name="name">The name in the node's settings.</param>
 /// <param name="peerUrl">The address in its settings.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JoinRules(string name, string peerUrl)
+internal sealed class JoinRules(string name, string peerUrl)
 {
     /// <summary>Whether the stored member list names another directory for this member.</summary>
     public static bool IsReplaced(DirectoryRecord? record) => record is { Active: true }

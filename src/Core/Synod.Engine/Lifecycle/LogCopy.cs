@@ -12,8 +12,7 @@ namespace Synod.Engine.Lifecycle;
 /// </summary>
 /// <param name="store">The name of the group.</param>
 /// <param name="node">The node of the group.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogCopy(StoreName store, StateMachineNode node)
+internal sealed class LogCopy(StoreName store, StateMachineNode node)
 {
     /// <summary>The last record of the journal at the read; the highest number before it.</summary>
     private ulong _readAtRecord = ulong.MaxValue;

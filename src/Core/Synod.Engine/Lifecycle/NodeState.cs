@@ -4,7 +4,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Lifecycle;
 
 /// <summary>The phases of a node's life.</summary>
-public enum NodePhase
+internal enum NodePhase
 {
     /// <summary>The node belongs to no cluster yet.</summary>
     Starting,
@@ -32,7 +32,7 @@ public enum NodePhase
 /// <param name="FailuresTolerated">
 /// How many of the voters that are ready can fail while the others remain a majority.
 /// </param>
-public sealed record NodeState(
+internal sealed record NodeState(
     NodePhase Phase, string? Problem, IReadOnlyList<StoreStatus> Stores, int FailuresTolerated)
 {
     /// <summary>The phase as probes and logs write it.</summary>

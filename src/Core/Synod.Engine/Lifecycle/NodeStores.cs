@@ -3,8 +3,7 @@ using Synod.Engine.Membership;
 namespace Synod.Engine.Lifecycle;
 
 /// <summary>Decides which stores of the catalogue a node opens, and which count for its state.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodeStores
+internal static class NodeStores
 {
     /// <summary>The stores that the node must run, whatever its settings name.</summary>
     /// <param name="first">The board of group 0.</param>

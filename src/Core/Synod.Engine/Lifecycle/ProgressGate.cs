@@ -13,8 +13,7 @@ namespace Synod.Engine.Lifecycle;
 /// <see cref="PeerEventKind.LinkUp"/>.
 /// </remarks>
 /// <param name="ledger">Writes and takes the reports.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ProgressGate(ProgressLedger ledger)
+internal sealed class ProgressGate(ProgressLedger ledger)
 {
     /// <summary>The shortest time between two reports. After a pause, a report precedes the vote of a sync.</summary>
     public static readonly TimeSpan ReportGap = TimeSpan.FromMilliseconds(10);

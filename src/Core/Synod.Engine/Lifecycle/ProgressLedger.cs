@@ -12,8 +12,7 @@ namespace Synod.Engine.Lifecycle;
 /// <param name="self">This node.</param>
 /// <param name="run">A random number for this start of the node.</param>
 /// <param name="members">Returns the member list of group 0, or null before there is one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> members)
+internal sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> members)
 {
     /// <summary>The most bytes that <see cref="TakeUnsaved"/> returns: 56 for each member and each own run.</summary>
     public const int SavedBytesMax = 8192;

@@ -14,8 +14,7 @@ namespace Synod.Engine.Lifecycle;
 /// <param name="configure">
 /// Gives the registers their voters and the previous ones. Returns false if they refuse.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegisterCopy(
+internal sealed class RegisterCopy(
     StoreName store, StateMachineNode log, DataIdentity directory, Func<Configuration, Configuration?, bool> configure)
 {
     private static readonly TimeSpan AdmissionPollEvery = TimeSpan.FromMilliseconds(5);

@@ -15,8 +15,7 @@ internal sealed record StoreReport(NodeId Member, IReadOnlyList<StoreStatus>? St
 /// The stores of a cluster beside its keys: each one that a connected member holds. It is immutable. A store with
 /// acknowledged data is on a majority of the voters. So the reports of any majority name it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreCatalogue
+internal sealed class StoreCatalogue
 {
     private readonly IReadOnlyList<StoreReport> _reports;
     private readonly StoreName[] _proposed;

@@ -6,8 +6,7 @@ namespace Synod.Engine.Lifecycle;
 /// <param name="Number">The number of the store in the shared links.</param>
 /// <param name="Text">The name that operators see.</param>
 /// <param name="HasLog">Whether the store is a group with a log. Otherwise it has no leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreName(uint Number, string Text, bool HasLog)
+internal sealed record StoreName(uint Number, string Text, bool HasLog)
 {
     /// <summary>The key-value store, which is group 0. Every member has it, so it is in no catalogue.</summary>
     public static StoreName Keys { get; } = new(0, "keys", HasLog: true);

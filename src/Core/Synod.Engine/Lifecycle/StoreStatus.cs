@@ -1,8 +1,7 @@
 namespace Synod.Engine.Lifecycle;
 
 /// <summary>The condition of one member's copy of a store. The numbers are on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StoreCondition : byte
+internal enum StoreCondition : byte
 {
     /// <summary>The member does not run the store.</summary>
     Absent = 1,
@@ -26,8 +25,7 @@ public enum StoreCondition : byte
 /// <param name="Problem">
 /// What the copy lacks, as a phrase that follows the name of the store. Peers do not get it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreStatus(StoreName Store, StoreCondition Condition, string Problem = "")
+internal sealed record StoreStatus(StoreName Store, StoreCondition Condition, string Problem = "")
 {
     /// <summary>The <see cref="WrittenUnder"/> of a removed store. A log has no other use for that number.</summary>
     private const ulong RemovedMark = 1;

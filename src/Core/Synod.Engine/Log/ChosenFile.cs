@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Disks;
 
 namespace Synod.Engine.Log;
 
@@ -15,8 +16,7 @@ namespace Synod.Engine.Log;
 /// decree is not in the journal (CHECKLIST 28). Each ballot has its own entry, because a later leader's statement says
 /// nothing about decrees that were accepted under an earlier ballot.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChosenFile
+internal sealed class ChosenFile
 {
     /// <summary>The name of the file in the data directory.</summary>
     public const string Name = "chosen";

@@ -8,8 +8,7 @@ namespace Synod.Engine.Log;
 /// Bridging Theory and Practice", §6.3). Part of the replicated state: deterministic, and the same on every replica.
 /// </summary>
 /// <remarks>The limits are constants, because replicas with different limits would run different commands.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientSessionTable
+internal sealed class ClientSessionTable
 {
     /// <summary>The most open sessions.</summary>
     public const int SessionsMax = 1024;

@@ -4,8 +4,7 @@ using Synod.Contracts.Messages;
 namespace Synod.Engine.Log;
 
 /// <summary>The kind of a command in the log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EnvelopeKind : byte
+internal enum EnvelopeKind : byte
 {
     /// <summary>Opens a node's session; the session's id is the slot in which it is chosen.</summary>
     OpenSession = 1,
@@ -39,8 +38,7 @@ public enum EnvelopeKind : byte
 /// <param name="Session">The session's id; the opening node's number in an OpenSession.</param>
 /// <param name="Sequence">The command's number in its session, from 1; the nonce in an OpenSession.</param>
 /// <param name="AnsweredBelow">Every command of the session below this number is answered.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CommandEnvelope(EnvelopeKind Kind, ulong Session, ulong Sequence, ulong AnsweredBelow)
+internal readonly record struct CommandEnvelope(EnvelopeKind Kind, ulong Session, ulong Sequence, ulong AnsweredBelow)
 {
     /// <summary>The length of an envelope, which precedes the bytes of the command.</summary>
     public const int Length = 1 + 8 + 8 + 8;

@@ -1,8 +1,7 @@
 namespace Synod.Engine.Log;
 
 /// <summary>Counters of a log host, for metrics; read from any thread, approximate.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogCounters
+internal sealed class LogCounters
 {
     /// <summary>Malformed packets dropped.</summary>
     public long MalformedPackets { get; internal set; }

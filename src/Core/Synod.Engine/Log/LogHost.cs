@@ -10,8 +10,7 @@ namespace Synod.Engine.Log;
 /// Owns a replica and carries out its outputs: one batch to the journal and one packet per peer and lane in each turn.
 /// Messages that depend on records are sent when the journal reports the records as durable. The host never blocks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogHost
+internal sealed class LogHost
 {
     /// <summary>The journal stream of the log.</summary>
     public const byte Stream = 1;

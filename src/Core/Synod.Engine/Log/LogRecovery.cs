@@ -14,8 +14,7 @@ namespace Synod.Engine.Log;
 /// <param name="replica">An empty replica.</param>
 /// <param name="output">Its output.</param>
 /// <param name="apply">Applies chosen decrees in slot order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<LearnedDecree> apply) : IRecordVisitor
+internal sealed class LogRecovery(Replica replica, ReplicaOutput output, Action<LearnedDecree> apply) : IRecordVisitor
 {
     private const string WhatToDo =
         " A snapshot file is missing or damaged, or the stored state is, so this node cannot tell what it has applied.";

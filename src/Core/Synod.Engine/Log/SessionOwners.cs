@@ -1,6 +1,6 @@
 using System.Text;
-using Synod.Contracts;
 using Synod.Engine.Requests;
+using Synod.Paxos;
 
 namespace Synod.Engine.Log;
 

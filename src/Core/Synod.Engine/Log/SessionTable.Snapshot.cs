@@ -7,7 +7,7 @@ namespace Synod.Engine.Log;
 /// Writes and reads the sessions as bytes. Every snapshot contains them. Otherwise a command that was chosen before and
 /// after the snapshot would run twice.
 /// </content>
-public sealed partial class SessionTable
+internal sealed partial class SessionTable
 {
     /// <summary>Writes all sessions with everything that later verdicts depend on.</summary>
     public void Write(ByteWriter into)

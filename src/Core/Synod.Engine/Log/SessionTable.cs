@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Log;
 
 /// <summary>Whether a replica runs a command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SessionVerdict
+internal enum SessionVerdict
 {
     /// <summary>Run it: it has not run before.</summary>
     Run,
@@ -27,8 +26,7 @@ public enum SessionVerdict
 /// its node gives the command a new number, so this table does not recognize the retry. <see cref="Clients"/> does, if
 /// the client has a session of its own.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SessionTable
+internal sealed partial class SessionTable
 {
     /// <summary>The most commands of one session that can be unanswered at the same time.</summary>
     public const int Window = 1 << 16;

@@ -1,8 +1,7 @@
 namespace Synod.Engine.Membership;
 
 /// <summary>How the leader changes the members by itself. Only the zone and the address differ between nodes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AutopilotOptions
+internal sealed record AutopilotOptions
 {
     /// <summary>The wanted number of voters. Further members stay learners.</summary>
     public int Voters { get; init; } = 3;

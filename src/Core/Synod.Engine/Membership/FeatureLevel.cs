@@ -4,8 +4,7 @@ namespace Synod.Engine.Membership;
 /// What a version of Synod understands in the log. Each member announces its level with its session. The numbers
 /// between these two occur in announcements of the data formats 4 to 8, and mean the same as <see cref="Initial"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FeatureLevel
+internal enum FeatureLevel
 {
     /// <summary>The commands up to data format 8. An announcement without a level has it.</summary>
     Initial = 1,

@@ -5,8 +5,7 @@ namespace Synod.Engine.Membership;
 /// <summary>
 /// The durable part of membership, in the data directory. The caller starts a save and polls for its end.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMembershipStore
+internal interface IMembershipStore
 {
     /// <summary>The identities of all members in order of their numbers; empty before they were stored once.</summary>
     IReadOnlyList<DataIdentity> Identities { get; }

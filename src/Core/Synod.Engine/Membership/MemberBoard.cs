@@ -6,8 +6,7 @@ using Synod.Storage.Identity;
 namespace Synod.Engine.Membership;
 
 /// <summary>What the core actor of one log shares about its members with the host and with other groups.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberBoard
+internal sealed class MemberBoard
 {
     internal const ulong NoRegisters = ulong.MaxValue;
 

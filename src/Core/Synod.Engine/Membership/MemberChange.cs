@@ -4,42 +4,35 @@ using Synod.Engine.Requests;
 namespace Synod.Engine.Membership;
 
 /// <summary>A change of the members that an operator asks for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record MemberChange;
+internal abstract record MemberChange;
 
 /// <summary>Adds a member. It counts in no quorum before it has started and caught up.</summary>
 /// <param name="PeerUrl">Where the other members will reach it.</param>
 /// <param name="StaysLearner">Whether it becomes a voter only by <see cref="PromoteMember"/>.</param>
 /// <param name="Name">Its name; empty to take the name with which it starts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AddMember(string PeerUrl, bool StaysLearner, string Name = "") : MemberChange;
+internal sealed record AddMember(string PeerUrl, bool StaysLearner, string Name = "") : MemberChange;
 
 /// <summary>Adds an instance that has found the cluster by itself, as a learner with this data directory.</summary>
 /// <param name="Name">Its name. If a member has it, a number is added.</param>
 /// <param name="PeerUrl">Where the other members reach it.</param>
 /// <param name="Identity">The identity of a directory that has never been used.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EnrolMember(string Name, string PeerUrl, DataIdentity Identity) : MemberChange;
+internal sealed record EnrolMember(string Name, string PeerUrl, DataIdentity Identity) : MemberChange;
 
 /// <summary>Makes a learner a voter.</summary>
 /// <param name="PublicId">The id that clients see.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PromoteMember(ulong PublicId) : MemberChange;
+internal sealed record PromoteMember(ulong PublicId) : MemberChange;
 
 /// <summary>Removes a member permanently.</summary>
 /// <param name="PublicId">The id that clients see.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RemoveMember(ulong PublicId) : MemberChange;
+internal sealed record RemoveMember(ulong PublicId) : MemberChange;
 
 /// <summary>Changes the address of a member. It keeps its data and its vote.</summary>
 /// <param name="PublicId">The id that clients see.</param>
 /// <param name="PeerUrl">The new address.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveMember(ulong PublicId, string PeerUrl) : MemberChange;
+internal sealed record MoveMember(ulong PublicId, string PeerUrl) : MemberChange;
 
 /// <summary>Why a <see cref="MemberChange"/> was not made.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemberRefusal
+internal enum MemberRefusal
 {
     /// <summary>No member has this id.</summary>
     NotFound,
@@ -71,8 +64,7 @@ public enum MemberRefusal
 
 /// <summary>A request to change the members.</summary>
 /// <param name="change">The change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class MemberChangeRequest(MemberChange change) : NodeRequest
+internal abstract class MemberChangeRequest(MemberChange change) : NodeRequest
 {
     /// <summary>The change.</summary>
     public MemberChange Change { get; } = change;

@@ -4,8 +4,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Membership;
 
 /// <summary>The part that a member has in its cluster. The numbers are on disk and on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemberRole : byte
+internal enum MemberRole : byte
 {
     /// <summary>Counts in quorums.</summary>
     Voter = 1,
@@ -26,8 +25,7 @@ public enum MemberRole : byte
 /// <param name="Name">Its name; empty until it has started for the first time.</param>
 /// <param name="PeerUrl">Where the other members reach it.</param>
 /// <param name="Role">Whether it votes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberEntry(NodeId Id, ulong PublicId, string Name, string PeerUrl, MemberRole Role)
+internal sealed record MemberEntry(NodeId Id, ulong PublicId, string Name, string PeerUrl, MemberRole Role)
 {
     /// <summary>The longest name or address.</summary>
     public const int TextCharactersMax = 256;

@@ -7,8 +7,7 @@ namespace Synod.Engine.Membership;
 /// One configuration of a log, with the names, addresses and data directories of its members. It is immutable. Nodes
 /// pass on only chosen lists, so a node can adopt any list with a higher number before its log has caught up.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberList
+internal sealed record MemberList
 {
     /// <summary>The highest number of a member. The stamps of registers have one byte for it.</summary>
     public const uint MemberNumberMax = byte.MaxValue;

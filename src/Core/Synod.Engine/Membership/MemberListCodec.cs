@@ -6,8 +6,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Membership;
 
 /// <summary>Encodes a <see cref="MemberList"/> for decrees, packets and the identity file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MemberListCodec
+internal static class MemberListCodec
 {
     private const byte Version = 1;
 

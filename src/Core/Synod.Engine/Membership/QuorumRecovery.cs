@@ -10,8 +10,7 @@ namespace Synod.Engine.Membership;
 /// the lost members had are lost with them. An operator's command stores a forced member list in the directory. The
 /// next start ends the log with it, and can repeat that after a crash.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuorumRecovery
+internal static class QuorumRecovery
 {
     /// <summary>The registers can be ahead of the stored list, and must see a higher number of the voters.</summary>
     private const ulong NumbersSkipped = 8;

@@ -2,8 +2,7 @@ namespace Synod.Engine.Requests;
 
 /// <summary>The client behind a request, as the API has authenticated it.</summary>
 /// <param name="Name">The name of the user; empty for an anonymous client.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Caller(string Name)
+internal sealed record Caller(string Name)
 {
     /// <summary>A client that did not authenticate.</summary>
     public static Caller Anonymous { get; } = new("");

@@ -10,7 +10,7 @@ namespace Synod.Engine.Requests;
 /// </summary>
 /// <param name="Session">The id of the session.</param>
 /// <param name="Sequence">The number of the command in its session, from 1.</param>
-public sealed record ClientCommandId(ulong Session, ulong Sequence)
+internal sealed record ClientCommandId(ulong Session, ulong Sequence)
 {
     /// <summary>The bytes of an id in the log, between the envelope and the command.</summary>
     internal const int Length = 8 + 8;
@@ -38,7 +38,7 @@ public sealed record ClientCommandId(ulong Session, ulong Sequence)
 /// Opens a client session. It fails with <see cref="Failure.LimitExceeded"/> if there are too many sessions and all
 /// were used recently.
 /// </summary>
-public abstract class OpenClientSessionRequest : CommandRequest
+internal abstract class OpenClientSessionRequest : CommandRequest
 {
     /// <summary>Creates the request.</summary>
     protected OpenClientSessionRequest()
@@ -56,7 +56,7 @@ public abstract class OpenClientSessionRequest : CommandRequest
 /// <summary>
 /// Closes a client session. Commands of the session that are still under way may run before it, but not after it.
 /// </summary>
-public abstract class CloseClientSessionRequest : CommandRequest
+internal abstract class CloseClientSessionRequest : CommandRequest
 {
     /// <summary>Creates the request.</summary>
     /// <param name="session">The id of the session.</param>
@@ -72,7 +72,7 @@ public abstract class CloseClientSessionRequest : CommandRequest
 
 /// <summary>The outcome that a retry gets: the bytes of the first attempt's outcome.</summary>
 /// <param name="bytes">What <see cref="Outcome.ToBytes"/> returned for the first attempt.</param>
-public sealed class KeptOutcome(ReadOnlyMemory<byte> bytes) : Outcome
+internal sealed class KeptOutcome(ReadOnlyMemory<byte> bytes) : Outcome
 {
     /// <inheritdoc/>
     public override ReadOnlyMemory<byte> ToBytes() => bytes;

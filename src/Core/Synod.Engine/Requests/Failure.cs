@@ -1,7 +1,7 @@
 namespace Synod.Engine.Requests;
 
 /// <summary>Why a request has no result. Each value says whether the command may have been carried out.</summary>
-public enum Failure
+internal enum Failure
 {
     /// <summary>Not done: a queue of this node is full.</summary>
     TooManyRequests,

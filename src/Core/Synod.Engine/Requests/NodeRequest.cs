@@ -7,7 +7,7 @@ namespace Synod.Engine.Requests;
 /// the node, or from the submitting thread if the node refuses the request at once. An end method must be short and
 /// must not block or throw.
 /// </summary>
-public abstract class NodeRequest
+internal abstract class NodeRequest
 {
     /// <summary>The caller. The engine does not check it; the state machine can.</summary>
     public Caller Caller { get; set; } = Caller.Anonymous;
@@ -18,7 +18,7 @@ public abstract class NodeRequest
 
 /// <summary>A command that is to be chosen and applied.</summary>
 /// <param name="command">The bytes of the command; they must not change after this call.</param>
-public abstract class CommandRequest(ReadOnlyMemory<byte> command) : NodeRequest
+internal abstract class CommandRequest(ReadOnlyMemory<byte> command) : NodeRequest
 {
     /// <summary>The bytes of the command.</summary>
     public ReadOnlyMemory<byte> Command { get; protected set; } = command;
@@ -45,7 +45,7 @@ public abstract class CommandRequest(ReadOnlyMemory<byte> command) : NodeRequest
 /// Whether the read must see every command that was acknowledged before the read began. Otherwise it sees the present
 /// state of this node.
 /// </param>
-public abstract class QueryRequest(bool linearizable) : NodeRequest
+internal abstract class QueryRequest(bool linearizable) : NodeRequest
 {
     /// <summary>Whether the read must see every command that was acknowledged before the read began.</summary>
     public bool Linearizable { get; } = linearizable;
@@ -61,8 +61,7 @@ public abstract class QueryRequest(bool linearizable) : NodeRequest
 /// any disk.
 /// </summary>
 /// <param name="question">The bytes of the question, at most <see cref="BytesMax"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class LeaderQuery(ReadOnlyMemory<byte> question) : NodeRequest
+internal abstract class LeaderQuery(ReadOnlyMemory<byte> question) : NodeRequest
 {
     /// <summary>The most bytes of a question or an answer.</summary>
     public const int BytesMax = 64 << 10;

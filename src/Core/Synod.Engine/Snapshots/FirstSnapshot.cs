@@ -5,8 +5,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Snapshots;
 
 /// <summary>Writes a state as the first snapshot of a new cluster, for example to restore a backup.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FirstSnapshot
+internal static class FirstSnapshot
 {
     /// <summary>Writes the snapshot. The log of the new cluster continues after its slot.</summary>
     /// <param name="options">Cluster and members of a node; all nodes of the cluster get the same bytes.</param>

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Storage.Disks;

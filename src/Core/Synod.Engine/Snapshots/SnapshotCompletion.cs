@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Storage.Disks;
 using Synod.Storage.Snapshots;
 using Synod.Storage.Values;
 

@@ -6,8 +6,7 @@ using Synod.Storage.Snapshots;
 namespace Synod.Engine.Snapshots;
 
 /// <summary>The content of a chunk. The numbers are on disk and on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotChunkKind : byte
+internal enum SnapshotChunkKind : byte
 {
     /// <summary>The cluster, members and slot of the snapshot.</summary>
     Header = 1,
@@ -41,8 +40,7 @@ public enum SnapshotChunkKind : byte
 /// <param name="Voters">Its voters, in order.</param>
 /// <param name="Slot">The last slot applied.</param>
 /// <param name="EffectSum">The state machine's effect sum.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotHeader(
+internal sealed record SnapshotHeader(
     ulong ClusterId, uint Group, ulong Configuration, IReadOnlyList<NodeId> Voters, Slot Slot,
     ulong EffectSum)
 {

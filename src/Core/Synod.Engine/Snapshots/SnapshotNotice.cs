@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Engine.Snapshots;
 
 /// <summary>What happened to a snapshot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotNoticeKind
+internal enum SnapshotNoticeKind
 {
     /// <summary>A snapshot of this node's own state is durable.</summary>
     Taken,
@@ -45,7 +44,6 @@ public enum SnapshotNoticeKind
 /// <param name="Took">In Taken and Installed: the duration.</param>
 /// <param name="Peer">In Fetching, FetchEnded and Installed: the peer that sends it.</param>
 /// <param name="Text">The reason, if there is one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotNotice(
+internal readonly record struct SnapshotNotice(
     SnapshotNoticeKind Kind, Slot Slot, long Bytes = 0, TimeSpan Took = default, NodeId Peer = default,
     string? Text = null);

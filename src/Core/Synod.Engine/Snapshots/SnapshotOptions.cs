@@ -3,7 +3,7 @@ using Synod.Contracts.Messages;
 namespace Synod.Engine.Snapshots;
 
 /// <summary>When snapshots are taken, and how much of the journal is kept.</summary>
-public sealed record SnapshotOptions
+internal sealed record SnapshotOptions
 {
     /// <summary>The number of applied decrees between snapshots.</summary>
     public ulong EveryDecrees { get; init; } = 100_000;

@@ -8,8 +8,7 @@ namespace Synod.Engine.Snapshots;
 /// <param name="Slot">The last slot that the state includes.</param>
 /// <param name="EffectSum">See <see cref="IStateMachine.EffectSum"/>.</param>
 /// <param name="FormatVersion">See <see cref="IStateMachine.FormatVersion"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StateLabel(Slot Slot, ulong EffectSum, byte FormatVersion);
+internal readonly record struct StateLabel(Slot Slot, ulong EffectSum, byte FormatVersion);
 
 /// <summary>A state with secrets that must stay in its cluster, because they yield logins.</summary>
 internal interface IStateWithSecrets
@@ -22,8 +21,7 @@ internal interface IStateWithSecrets
 /// Reads a state machine for a backup, as it was at one slot. Only <see cref="Abandon"/> may be called outside the
 /// apply actor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateCopy
+internal sealed class StateCopy
 {
     private readonly ISnapshotCursor _cursor;
     private volatile bool _isAbandoned;

@@ -15,8 +15,7 @@ namespace Synod.Engine.Snapshots;
 /// Whether to build the state machine. Without it only header and sessions are read, for a state machine that has its
 /// state on disk.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StateInstaller(IStateMachine present, bool isPadded = false, bool readsMachine = true)
+internal sealed class StateInstaller(IStateMachine present, bool isPadded = false, bool readsMachine = true)
 {
     private readonly ByteWriter _waiting = new();
     private ByteWriter? _parts;

@@ -1,5 +1,3 @@
-using Synod.Contracts;
-
 namespace Synod.Storage.Disks;
 
 /// <summary>

@@ -4,8 +4,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Synod.Storage.Disks;
 
 /// <summary>Makes created, renamed and deleted names of a directory durable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class DirectorySync
+internal static partial class DirectorySync
 {
     private const int LinuxCloseOnExec = 0x80000;
     private const int MacCloseOnExec = 0x1000000;

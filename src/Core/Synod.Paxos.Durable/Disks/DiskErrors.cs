@@ -1,8 +1,7 @@
 namespace Synod.Storage.Disks;
 
 /// <summary>Classifies the I/O errors of the operating systems.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DiskErrors
+internal static class DiskErrors
 {
     private const int UnixNoSuchFile = 2;
     private const int UnixFileTableFull = 23;

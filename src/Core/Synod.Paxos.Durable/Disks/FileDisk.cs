@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
-using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Primitives;
 
 namespace Synod.Storage.Disks;
 
@@ -15,7 +15,6 @@ namespace Synod.Storage.Disks;
 /// A new or replaced file has a temporary name until it is complete and synced. So a file with its final name is always
 /// complete.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class FileDisk : IDisk, IDisposable
 {
     /// <summary>The ending of temporary files. They are deleted when the directory is opened.</summary>

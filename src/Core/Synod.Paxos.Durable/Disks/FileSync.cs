@@ -7,8 +7,7 @@ namespace Synod.Storage.Disks;
 /// Makes the content of a file durable. <see cref="RandomAccess.FlushToDisk"/> is used only on Windows: elsewhere,
 /// .NET 10 returns normally after the sync has failed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class FileSync
+internal static partial class FileSync
 {
     /// <summary>F_FULLFSYNC. On macOS, <c>fsync</c> leaves the data in the cache of the drive.</summary>
     private const int MacFullSync = 51;

@@ -1,10 +1,7 @@
-using Synod.Contracts;
-
 namespace Synod.Storage.Disks;
 
 /// <summary>The files of a data directory that this process has locked.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IDataFiles : IDisposable
+internal interface IDataFiles : IDisposable
 {
     /// <summary>The directory's full path.</summary>
     string Path { get; }

@@ -1,7 +1,6 @@
-namespace Synod.Contracts;
+namespace Synod.Storage.Disks;
 
 /// <summary>An operation of an <see cref="IDisk"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskOperation
 {
     /// <summary>
@@ -53,7 +52,6 @@ public enum DiskOperation
 /// The length of the file to create, in bytes. For <see cref="DiskOperation.WriteAndSync"/>, the number of unused bytes
 /// after the write, which the disk may overwrite with zeros.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskRequest(
     ulong Id, DiskOperation Operation, string Name, long Offset, ReadOnlyMemory<byte> Bytes, long Length);
 
@@ -64,7 +62,6 @@ public readonly record struct DiskRequest(
 /// </param>
 /// <param name="OutOfSpace">Whether the error is a full disk.</param>
 /// <param name="Took">How long the operation took.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskCompletion(ulong Id, string? Error, bool OutOfSpace, TimeSpan Took = default);
 
 /// <summary>
@@ -76,7 +73,6 @@ public readonly record struct DiskCompletion(ulong Id, string? Error, bool OutOf
 /// A request can run within <see cref="Submit"/>, on the owner's thread, or later. Reads are for recovery and catch-up.
 /// They return the current content, synced or not.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDisk
 {
     /// <summary>

@@ -1,11 +1,10 @@
-namespace Synod.Contracts;
+namespace Synod.Storage.Disks;
 
 /// <summary>
 /// A small file that is written without a sync. Written bytes survive the end of the process. After a power failure the
 /// file can have older or damaged content, so the reader must verify it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IUnsyncedFile
+internal interface IUnsyncedFile
 {
     /// <summary>Reads from the start of the file.</summary>
     /// <returns>The number of bytes read. It is less than requested only at the end of the file.</returns>

@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Synod.Contracts;
+using Synod.Primitives;
 using Synod.Storage.Identity;
 
 namespace Synod.Storage.Disks;
@@ -63,8 +63,7 @@ public sealed class LockedDirectory : IDataFiles
 
     IDisk IDataFiles.OpenDisk() => OpenDisk();
 
-    /// <inheritdoc/>
-    public IUnsyncedFile OpenUnsynced(string name, int bytes)
+    IUnsyncedFile IDataFiles.OpenUnsynced(string name, int bytes)
     {
         var path = System.IO.Path.Combine(Path, name);
         try

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Synod.Primitives;
 
 namespace Synod.Storage.Disks;
 

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
-using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Primitives;
 
 namespace Synod.Storage.Disks;
 

@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using Synod.Contracts;
 
 namespace Synod.Storage.Disks;
 

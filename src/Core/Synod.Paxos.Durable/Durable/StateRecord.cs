@@ -1,11 +1,10 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
+using Synod.Paxos;
 
 namespace Synod.Storage.Durable;
 
 /// <summary>The result of reading a state file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StateVerdict
+internal enum StateVerdict
 {
     /// <summary>A complete, undamaged record.</summary>
     Intact,
@@ -24,8 +23,7 @@ public enum StateVerdict
 /// The file format of a saved state: format (8 bytes), serial (8), length (8), CRC-32C of all other bytes (4), zeros
 /// (4), state. Numbers are little-endian.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StateRecord
+internal static class StateRecord
 {
     /// <summary>The number of bytes before the state.</summary>
     public const int HeaderBytes = 32;

@@ -1,7 +1,6 @@
 namespace Synod.Storage.Identity;
 
 /// <summary>This node must not use the data directory. The message is one line for the operator.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectoryRefusedException(string message) : Exception(message)
 {
     /// <summary>Whether data is lost. Other reasons, such as a wrong path, leave the directory intact.</summary>

@@ -7,35 +7,30 @@ namespace Synod.Storage.Bolt;
 /// <summary>Reads bytes of a file. All requested bytes must exist.</summary>
 /// <param name="offset">The position of the first byte.</param>
 /// <param name="into">Is filled completely.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void BoltSource(long offset, Span<byte> into);
+internal delegate void BoltSource(long offset, Span<byte> into);
 
 /// <summary>Receives an element of a bucket. The spans are valid only during the call.</summary>
 /// <param name="key">The key.</param>
 /// <param name="value">The value.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void BoltVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+internal delegate void BoltVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
 /// <summary>
 /// A bbolt file is damaged. The message continues a sentence about the file, such as "it is cut off".
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltDamageException(string message) : Exception(message);
+internal sealed class BoltDamageException(string message) : Exception(message);
 
 /// <summary>A bucket at the top of a bbolt file.</summary>
 /// <param name="Name">The name.</param>
 /// <param name="Root">The root page, or 0 if <paramref name="Inline"/> contains the whole bucket.</param>
 /// <param name="Inline">The only leaf of a small bucket.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BoltBucket(string Name, ulong Root, ReadOnlyMemory<byte> Inline);
+internal sealed record BoltBucket(string Name, ulong Root, ReadOnlyMemory<byte> Inline);
 
 /// <summary>
 /// Reads a bbolt file. Every number of the file is checked before it is used. For any content, a pass over a bucket
 /// reads at most as many bytes as the file has. It returns the elements in the order of their keys, or throws a
 /// <see cref="BoltDamageException"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltFile
+internal sealed class BoltFile
 {
     /// <summary>The largest size of one leaf, which can consist of several pages.</summary>
     public const int PageRunBytesMax = 1 << 30;

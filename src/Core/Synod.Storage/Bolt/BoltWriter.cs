@@ -7,8 +7,7 @@ namespace Synod.Storage.Bolt;
 /// <summary>The size and the root of a bbolt file, which its first pages contain.</summary>
 /// <param name="Root">The root page of the bucket that contains all others.</param>
 /// <param name="Pages">The number of pages.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BoltExtent(ulong Root, ulong Pages)
+internal readonly record struct BoltExtent(ulong Root, ulong Pages)
 {
     /// <summary>The length of the file in bytes.</summary>
     public long Bytes => (long)Pages * BoltFormat.PageBytes;
@@ -22,8 +21,7 @@ public readonly record struct BoltExtent(ulong Root, ulong Pages)
 /// caller adds the same buckets and elements twice: first to a writer that only measures, then to one that gets the
 /// measured extent.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BoltWriter
+internal sealed class BoltWriter
 {
     private const int MetaPages = 2;
 

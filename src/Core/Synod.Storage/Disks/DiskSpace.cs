@@ -4,8 +4,7 @@ namespace Synod.Storage.Disks;
 /// <param name="FreeBytes">The bytes that this process may use.</param>
 /// <param name="Inodes">The most files and directories; 0 if there is no known limit.</param>
 /// <param name="FreeInodes">How many of them this process may still create.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskSpace(long FreeBytes, ulong Inodes, ulong FreeInodes)
+internal readonly record struct DiskSpace(long FreeBytes, ulong Inodes, ulong FreeInodes)
 {
     /// <summary>Measures the file system of a directory. Inodes are known only on 64-bit Linux.</summary>
     /// <exception cref="IOException">The directory cannot be examined.</exception>

@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Microsoft.Win32.SafeHandles;
+using Synod.Primitives;
 using Synod.Storage.Memory;
 
 namespace Synod.Storage.Disks;

@@ -15,8 +15,7 @@ namespace Synod.Storage.Durable;
 /// <param name="group">The group of the node.</param>
 /// <param name="stream">The stream of the group.</param>
 /// <param name="configuration">The number of the configuration.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournaledState(uint group, byte stream, ulong configuration) : IRecordVisitor
+internal sealed class JournaledState(uint group, byte stream, ulong configuration) : IRecordVisitor
 {
     private const int NumberBytes = sizeof(ulong);
 

@@ -1,11 +1,10 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
+using Synod.Paxos;
 
 namespace Synod.Storage.Format;
 
 /// <summary>The condition of the mark file, which contains two copies of the mark.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MarkCopies
+internal enum MarkCopies
 {
     /// <summary>The file is missing or too short.</summary>
     Absent,

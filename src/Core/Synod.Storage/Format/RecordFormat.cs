@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
+using Synod.Paxos;
 
 namespace Synod.Storage.Format;
 

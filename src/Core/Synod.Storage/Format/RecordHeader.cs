@@ -1,8 +1,7 @@
 namespace Synod.Storage.Format;
 
 /// <summary>The kind of a journal record.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecordKind : byte
+internal enum RecordKind : byte
 {
     /// <summary>A record that the host added.</summary>
     Host = 1,
@@ -17,8 +16,7 @@ public enum RecordKind : byte
 
 /// <summary>Flags of a record.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecordFlags : ushort
+internal enum RecordFlags : ushort
 {
     /// <summary>None.</summary>
     None = 0,
@@ -50,7 +48,6 @@ public enum RecordFlags : ushort
 /// <param name="Chain">
 /// The checksum of the previous record; in an opening, of the record whose number it repeats.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecordHeader(
+internal readonly record struct RecordHeader(
     int Length, ulong Segment, ulong Number, ulong Configuration, ulong Key, ulong SyncedUpTo, uint Group,
     RecordKind Kind, byte Stream, RecordFlags Flags, uint Chain);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 using Synod.Storage.Format;
@@ -11,8 +10,7 @@ namespace Synod.Storage.Identity;
 /// complete when both are durable. So if one copy is damaged, the other one contains at least the last completed save.
 /// </summary>
 /// <remarks>The owner calls <see cref="Turn"/> until a save is complete.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DataDirectory
+internal sealed class DataDirectory
 {
     private const int FileBytesMax = 1 << 20;
     private const string Foreign = "it belongs to another data directory";

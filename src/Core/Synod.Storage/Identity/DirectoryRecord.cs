@@ -6,8 +6,7 @@ namespace Synod.Storage.Identity;
 /// <summary>One member and the identity of its data directory.</summary>
 /// <param name="Node">The member.</param>
 /// <param name="Identity">The identity of the member's data directory when the cluster was created.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberIdentity(NodeId Node, DataIdentity Identity);
+internal readonly record struct MemberIdentity(NodeId Node, DataIdentity Identity);
 
 /// <summary>The content of the identity file of a data directory.</summary>
 /// <param name="Identity">The random identity of the directory.</param>
@@ -17,8 +16,7 @@ public readonly record struct MemberIdentity(NodeId Node, DataIdentity Identity)
 /// <param name="JournalBegun">Whether the directory had a journal. If the journal is then missing, it was lost.</param>
 /// <param name="Active">Whether the cluster bootstrap is complete for this node, so that it may vote.</param>
 /// <param name="Members">The identities of all members; empty until the cluster bootstrap has stored them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DirectoryRecord(
+internal sealed record DirectoryRecord(
     DataIdentity Identity, ulong ClusterId, NodeId Node, string Name, bool JournalBegun, bool Active,
     IReadOnlyList<MemberIdentity> Members)
 {

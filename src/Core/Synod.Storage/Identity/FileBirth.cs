@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Synod.Contracts;
+using Synod.Primitives;
 using Synod.Storage.Disks;
 
 namespace Synod.Storage.Identity;

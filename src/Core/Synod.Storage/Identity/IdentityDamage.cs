@@ -4,5 +4,4 @@ namespace Synod.Storage.Identity;
 /// <param name="File">Its name in the data directory.</param>
 /// <param name="Why">What is wrong with it.</param>
 /// <param name="Obstacle">Why it was not written again; null if it is repaired.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record IdentityDamage(string File, string Why, string? Obstacle);
+internal sealed record IdentityDamage(string File, string Why, string? Obstacle);

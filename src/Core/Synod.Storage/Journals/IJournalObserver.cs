@@ -1,8 +1,7 @@
 namespace Synod.Storage.Journals;
 
 /// <summary>Gets the events of a journal on the journal's thread. Its methods must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IJournalObserver
+internal interface IJournalObserver
 {
     /// <summary>Recovery is complete. All records up to this number are durable.</summary>
     void Opened(ulong lastRecord);

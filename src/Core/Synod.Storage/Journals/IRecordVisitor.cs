@@ -6,8 +6,7 @@ namespace Synod.Storage.Journals;
 /// <param name="Stream">The stream of the group.</param>
 /// <param name="Configuration">The number of the configuration when the record was written.</param>
 /// <param name="Key">The key of the record, or 0.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JournalRecord(ulong Number, uint Group, byte Stream, ulong Configuration, ulong Key);
+internal readonly record struct JournalRecord(ulong Number, uint Group, byte Stream, ulong Configuration, ulong Key);
 
 /// <summary>
 /// The host of the journal during recovery. If recovery refuses the journal, the host must discard everything it has
@@ -17,8 +16,7 @@ public readonly record struct JournalRecord(ulong Number, uint Group, byte Strea
 /// The <em>carry</em> is a summary of the host's state, such as its highest promise. Each new segment starts with the
 /// latest carry, so that older segments can be deleted.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRecordVisitor
+internal interface IRecordVisitor
 {
     /// <summary>
     /// Visits the carry of the newest segment. It is called once, before all records, unless the journal is new.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 using Synod.Storage.Recovery;
 
@@ -21,8 +22,7 @@ namespace Synod.Storage.Journals;
 /// medium, and a later successful sync proves nothing (Rebello et al., ATC'20).
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Journal
+internal sealed class Journal
 {
     private const int RoundsPerTurnMax = 64;
 

@@ -8,8 +8,7 @@ namespace Synod.Storage.Journals;
 /// belongs to the journal, until it returns through <see cref="JournalMailboxes.Spent"/>. The core numbers the records.
 /// The numbers are consecutive from 1, across batches and restarts; the journal verifies that.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalBatch
+internal sealed class JournalBatch
 {
     private const int StartBytes = 4096;
 

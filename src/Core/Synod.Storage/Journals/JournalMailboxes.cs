@@ -9,8 +9,7 @@ namespace Synod.Storage.Journals;
 /// The mailbox for the journal's events. While it is full, the journal delays events. One event can report many writes
 /// as persisted.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalMailboxes(JournalOptions options, Action wakeJournal, Mailbox<JournalEvent> events)
+internal sealed class JournalMailboxes(JournalOptions options, Action wakeJournal, Mailbox<JournalEvent> events)
 {
     /// <summary>Batches that the journal must persist.</summary>
     public Mailbox<JournalBatch> Batches { get; } = new(options.BatchesWaitingMax, wakeJournal);

@@ -1,8 +1,7 @@
 namespace Synod.Storage.Journals;
 
 /// <summary>The kind of a <see cref="JournalEvent"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum JournalEventKind
+internal enum JournalEventKind
 {
     /// <summary>All records up to <see cref="JournalEvent.UpTo"/> are durable.</summary>
     Persisted,
@@ -36,8 +35,7 @@ public enum JournalEventKind
 /// <param name="UpTo">In Persisted: the number of the last durable record. In Damaged: a key.</param>
 /// <param name="Text">In Fault and NoSpace: cause and remedy, for the operator.</param>
 /// <param name="Read">In Read: the answer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JournalEvent(
+internal readonly record struct JournalEvent(
     JournalEventKind Kind, ulong UpTo, string? Text, JournalReadResult? Read);
 
 /// <summary>Requests the latest record of each key in a range. Keys without a record are skipped.</summary>
@@ -46,8 +44,7 @@ public readonly record struct JournalEvent(
 /// <param name="FromKey">The first key.</param>
 /// <param name="ToKey">The last key, inclusive.</param>
 /// <param name="BytesMax">The most bytes of the answer, unless its first record alone is larger.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JournalReadRequest(ulong Id, uint Group, ulong FromKey, ulong ToKey, int BytesMax);
+internal readonly record struct JournalReadRequest(ulong Id, uint Group, ulong FromKey, ulong ToKey, int BytesMax);
 
 /// <summary>A record that was read back. Its checksum is verified.</summary>
 /// <param name="Key">The key of the record.</param>
@@ -55,8 +52,7 @@ public readonly record struct JournalReadRequest(ulong Id, uint Group, ulong Fro
 /// <param name="Stream">The stream of the record.</param>
 /// <param name="Configuration">The number of the configuration when the record was written.</param>
 /// <param name="Payload">The payload; it belongs to the receiver.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JournalReadRecord(
+internal readonly record struct JournalReadRecord(
     ulong Key, ulong Number, byte Stream, ulong Configuration, byte[] Payload);
 
 /// <summary>The answer to a read. It contains only persisted records.</summary>
@@ -66,6 +62,5 @@ public readonly record struct JournalReadRecord(
 /// <param name="NextKey">The first key that the answer does not cover.</param>
 /// <param name="DamagedKey">A key whose record is damaged, or 0. The answer ends before it.</param>
 /// <param name="Damage">The position of the damaged record and the cause.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalReadResult(
+internal sealed record JournalReadResult(
     ulong Id, uint Group, IReadOnlyList<JournalReadRecord> Records, ulong NextKey, ulong DamagedKey, string? Damage);

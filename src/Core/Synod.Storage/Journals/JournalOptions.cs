@@ -5,8 +5,7 @@ using Synod.Paxos;
 namespace Synod.Storage.Journals;
 
 /// <summary>The limits and times of a journal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JournalOptions
+internal sealed record JournalOptions
 {
     /// <summary>The identity of the data directory. Records of another directory are not accepted.</summary>
     public DataIdentity Identity { get; init; }

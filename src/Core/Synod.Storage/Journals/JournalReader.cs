@@ -1,5 +1,5 @@
 using System.Globalization;
-using Synod.Contracts;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 
 namespace Synod.Storage.Journals;

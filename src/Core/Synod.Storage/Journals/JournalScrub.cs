@@ -1,5 +1,4 @@
 using System.Globalization;
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 using Synod.Storage.Format;

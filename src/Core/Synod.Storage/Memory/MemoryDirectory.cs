@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Storage.Disks;
 
 namespace Synod.Storage.Memory;

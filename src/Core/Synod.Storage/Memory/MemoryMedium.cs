@@ -7,8 +7,7 @@ namespace Synod.Storage.Memory;
 /// Data directories in memory, for clusters within a test. The files stay until this object is collected, so a node can
 /// stop and start again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryMedium
+internal sealed class MemoryMedium
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, MemoryDirectory> _directories = new(StringComparer.Ordinal);

@@ -1,5 +1,5 @@
-using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 using Synod.Storage.Journals;
 
@@ -16,8 +16,7 @@ namespace Synod.Storage.Recovery;
 /// opening of that segment is written, and are valid only with it. The old records stay valid until then.
 /// <see cref="InPlaceRepair"/> is used instead if that segment finds no space, or would waste the last one.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalOpening
+internal sealed class JournalOpening
 {
     private readonly IDisk _disk;
     private readonly JournalOptions _options;

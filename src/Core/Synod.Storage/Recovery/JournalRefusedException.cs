@@ -6,8 +6,7 @@ namespace Synod.Storage.Recovery;
 /// </summary>
 /// <param name="decision">The decision of recovery, or null if a disk operation failed.</param>
 /// <param name="message">The message.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JournalRefusedException(RecoveryDecision? decision, string message) : Exception(message)
+internal sealed class JournalRefusedException(RecoveryDecision? decision, string message) : Exception(message)
 {
     /// <summary>The decision of <see cref="RecoveryTable"/>, or null if a disk operation failed.</summary>
     public RecoveryDecision? Decision { get; } = decision;

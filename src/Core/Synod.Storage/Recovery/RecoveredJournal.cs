@@ -10,8 +10,7 @@ namespace Synod.Storage.Recovery;
 /// <param name="RecordsRewritten">The number of records above the mark, which were written and synced again.</param>
 /// <param name="TailWasCut">Whether an interrupted write was discarded. It was never reported as persisted.</param>
 /// <param name="Segment">The segment of the next record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveryReport(
+internal sealed record RecoveryReport(
     RecoveryDecision Decision, ulong LastNumber, ulong RecordsVisited, ulong RecordsRewritten, bool TailWasCut,
     ulong Segment);
 

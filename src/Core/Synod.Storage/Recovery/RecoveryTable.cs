@@ -3,8 +3,7 @@ using Synod.Storage.Format;
 namespace Synod.Storage.Recovery;
 
 /// <summary>The last readable record compared with the highest mark in any file.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MarkDistance
+internal enum MarkDistance
 {
     /// <summary>Some synced records are not readable.</summary>
     Short,
@@ -25,13 +24,11 @@ public enum MarkDistance
 /// <param name="TailIsBlank">
 /// There are only zeros after the last readable record, in its segment and in all later files.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecoveryFacts(
+internal readonly record struct RecoveryFacts(
     bool MustExist, MarkCopies Mark, bool AnyOpening, bool Continuous, MarkDistance Distance, bool TailIsBlank);
 
 /// <summary>The decision of recovery.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecoveryDecision
+internal enum RecoveryDecision
 {
     /// <summary>The directory never had a journal: create one.</summary>
     Begin,
@@ -60,8 +57,7 @@ public enum RecoveryDecision
 /// disk. To discard a synced record would break a promise, so only the mark decides (Alagappan et al., Protocol-Aware
 /// Recovery, FAST'18, §2).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecoveryTable
+internal static class RecoveryTable
 {
     /// <summary>Decides. The order of the rows matters: each one relies on the previous ones.</summary>
     public static RecoveryDecision Decide(in RecoveryFacts facts) => facts switch

@@ -1,4 +1,4 @@
-using Synod.Contracts;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 
 namespace Synod.Storage.Recovery;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
 using Synod.Paxos;
 
 namespace Synod.Storage.Snapshots;
@@ -8,8 +7,7 @@ namespace Synod.Storage.Snapshots;
 /// The format of the chunks of a snapshot: length (4), kind (1), version (1), zeros (2), checksum (4), payload. Each
 /// checksum starts from the previous one. So a missing, duplicate or foreign chunk is detected like a wrong bit.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SnapshotChunk
+internal static class SnapshotChunk
 {
     /// <summary>The number of bytes before the payload.</summary>
     public const int HeaderBytes = 12;

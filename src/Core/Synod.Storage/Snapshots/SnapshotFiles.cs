@@ -12,8 +12,7 @@ namespace Synod.Storage.Snapshots;
 /// <remarks>
 /// If a snapshot cannot be written, it is discarded. The only effect is that the journal cannot be trimmed yet.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotFiles
+internal sealed class SnapshotFiles
 {
     /// <summary>
     /// The number of kept files. If the newest one is damaged, the journal still contains everything since the other

@@ -8,8 +8,7 @@ namespace Synod.Storage.Snapshots;
 /// </summary>
 /// <param name="wakeFiles">Wakes the owner of the <see cref="SnapshotFiles"/>.</param>
 /// <param name="wakeCore">Wakes the core.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotMailboxes(Action wakeFiles, Action wakeCore)
+internal sealed class SnapshotMailboxes(Action wakeFiles, Action wakeCore)
 {
     /// <summary>The most waiting pieces.</summary>
     public const int PiecesMax = 8;

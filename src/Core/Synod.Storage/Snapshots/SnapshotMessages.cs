@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Storage.Snapshots;
 
 /// <summary>The source of a snapshot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotOrigin : byte
+internal enum SnapshotOrigin : byte
 {
     /// <summary>This node's own state.</summary>
     Own = 1,
@@ -14,8 +13,7 @@ public enum SnapshotOrigin : byte
 }
 
 /// <summary>The step of writing a snapshot that a <see cref="SnapshotPiece"/> requests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotStep : byte
+internal enum SnapshotStep : byte
 {
     /// <summary>Append the bytes; more will follow.</summary>
     Piece = 0,
@@ -33,8 +31,7 @@ public enum SnapshotStep : byte
 /// <param name="Offset">The position in the file; 0 starts a new file.</param>
 /// <param name="Bytes">The bytes; they must not change any more.</param>
 /// <param name="Step">What to do.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotPiece(
+internal readonly record struct SnapshotPiece(
     SnapshotOrigin Origin, Slot Slot, long Offset, ReadOnlyMemory<byte> Bytes, SnapshotStep Step)
 {
     /// <summary>In the last piece: see <see cref="SnapshotFile.OmittedBytes"/>.</summary>
@@ -46,14 +43,12 @@ public readonly record struct SnapshotPiece(
 /// <param name="Slot">The last slot of the snapshot.</param>
 /// <param name="Offset">The position of the first byte.</param>
 /// <param name="BytesMax">The most bytes of the answer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotRead(NodeId Reader, Slot Slot, long Offset, int BytesMax);
+internal readonly record struct SnapshotRead(NodeId Reader, Slot Slot, long Offset, int BytesMax);
 
 /// <summary>A complete snapshot file.</summary>
 /// <param name="Slot">The last slot of the snapshot.</param>
 /// <param name="Bytes">The length of the file.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotFile(Slot Slot, long Bytes)
+internal readonly record struct SnapshotFile(Slot Slot, long Bytes)
 {
     /// <summary>
     /// If the file names values in other files: by how many bytes the snapshot with these values is longer. It can be
@@ -66,8 +61,7 @@ public readonly record struct SnapshotFile(Slot Slot, long Bytes)
 }
 
 /// <summary>The kind of a <see cref="SnapshotEvent"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotEventKind
+internal enum SnapshotEventKind
 {
     /// <summary>A new snapshot is complete and durable.</summary>
     Durable,
@@ -96,8 +90,7 @@ public enum SnapshotEventKind
 /// <param name="Text">In Failed and Damaged: the reason.</param>
 /// <param name="CoveredUpTo">In Durable and Damaged: the new value of <see cref="SnapshotFiles.CoveredUpTo"/>.</param>
 /// <param name="Newest">In Damaged: the newest undamaged snapshot; the default if there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotEvent(
+internal readonly record struct SnapshotEvent(
     SnapshotEventKind Kind, SnapshotOrigin Origin, SnapshotFile File, NodeId Reader = default, long Offset = 0,
     ReadOnlyMemory<byte> Bytes = default, TimeSpan Took = default, string? Text = null,
     Slot CoveredUpTo = default, SnapshotFile Newest = default);

@@ -4,8 +4,7 @@ using Synod.Storage.Format;
 namespace Synod.Storage.Snapshots;
 
 /// <summary>Names of snapshot files: <c>snapshot-0000000000000001</c> and so on, by slot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SnapshotName
+internal static class SnapshotName
 {
     private const string Prefix = "snapshot-";
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 
@@ -14,8 +13,7 @@ namespace Synod.Storage.Snapshots;
 /// The kind of the last chunk of a snapshot. A file that is truncated between two chunks lacks it.
 /// </param>
 /// <param name="every">The time from the end of one pass over all files to the next.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotScrub(IDisk disk, byte lastKind, TimeSpan every)
+internal sealed class SnapshotScrub(IDisk disk, byte lastKind, TimeSpan every)
 {
     /// <summary>The number of bytes of one read.</summary>
     public const int SliceBytes = 128 << 10;

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 
 namespace Synod.Storage.Values;
 

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Paxos;
 using Synod.Storage.Disks;
 
 namespace Synod.Storage.Values;

@@ -1,5 +1,5 @@
-using Synod.Contracts;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Snapshots;
 
 namespace Synod.Storage.Values;

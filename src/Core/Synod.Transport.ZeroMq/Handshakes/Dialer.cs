@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Synod.Contracts.Frames;
-using Synod.Transport.Links;
 using Synod.Transport.ZeroMq.Links;
 
 namespace Synod.Transport.ZeroMq.Handshakes;

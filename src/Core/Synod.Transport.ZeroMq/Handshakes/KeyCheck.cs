@@ -1,5 +1,4 @@
 using System.Text;
-using Synod.Transport.Links;
 using Synod.Transport.ZeroMq.Links;
 using Synod.Transport.ZeroMq.Native;
 

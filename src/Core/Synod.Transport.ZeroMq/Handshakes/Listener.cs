@@ -3,7 +3,6 @@ using System.Globalization;
 using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Paxos;
-using Synod.Transport.Links;
 using Synod.Transport.ZeroMq.Links;
 using Synod.Transport.ZeroMq.Native;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Synod.Transport.Links;
 
 namespace Synod.Transport.ZeroMq.Handshakes;
 

@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Paxos;
-using Synod.Transport.Links;
 using Synod.Transport.Metering;
 
 namespace Synod.Transport.ZeroMq.Links;

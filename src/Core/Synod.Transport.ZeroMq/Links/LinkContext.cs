@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Synod.Transport.Links;
 
 namespace Synod.Transport.ZeroMq.Links;
 

@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Paxos;
-using Synod.Transport.Links;
 
 namespace Synod.Transport.ZeroMq.Links;
 

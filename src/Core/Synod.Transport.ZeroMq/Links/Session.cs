@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Contracts.Frames;
-using Synod.Transport.Links;
 using Synod.Transport.ZeroMq.Native;
 
 namespace Synod.Transport.ZeroMq.Links;

@@ -9,8 +9,7 @@ namespace Synod.Transport.Links;
 /// thread of the pool for each packet. The code that follows a completion must not block, because all sockets of the
 /// process would wait. See docs/internals/threads.md.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class InlineCompletions
+internal static class InlineCompletions
 {
     /// <summary>Returns false if the policy or the runtime refuses. Then completions run on the thread pool.</summary>
     public static bool TryEnable(Socket socket) => ThreadPolicy.RunsInline && TrySet(socket, true);

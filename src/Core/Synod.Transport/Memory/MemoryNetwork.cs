@@ -4,8 +4,7 @@ using Synod.Paxos;
 namespace Synod.Transport.Memory;
 
 /// <summary>Connects nodes of one process without sockets: clusters within a test, and clusters of one node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryNetwork
+internal sealed class MemoryNetwork
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<NodeId, MemoryPeers> _members = [];

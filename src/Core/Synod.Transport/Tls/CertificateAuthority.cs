@@ -2,7 +2,7 @@ using System.Net;
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Synod.Storage.Disks;
+using Synod.Primitives;
 
 namespace Synod.Transport.Tls;
 
@@ -11,8 +11,7 @@ namespace Synod.Transport.Tls;
 /// <c>ca.crl</c>, and <c>NAME.crt</c> with <c>NAME.key</c> for each member and user. All keys are ECDSA P-256.
 /// </summary>
 /// <param name="directory">The directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CertificateAuthority(string directory)
+internal sealed class CertificateAuthority(string directory)
 {
     private const string OwnName = "ca";
     private const string ListLabel = "X509 CRL";

@@ -1,4 +1,5 @@
 using System.Formats.Asn1;
+using Synod.Primitives.Tls;
 
 namespace Synod.Transport.Tls;
 

@@ -3,8 +3,7 @@ using System.Net.Security;
 namespace Synod.Transport.Tls;
 
 /// <summary>One connection of a <see cref="TlsEndpoint"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsConnection : IDisposable
+internal sealed class TlsConnection : IDisposable
 {
     private readonly TlsEndpoint _endpoint;
 

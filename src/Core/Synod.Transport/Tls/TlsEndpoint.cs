@@ -4,7 +4,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
-using Synod.Transport.Links;
+using Synod.Primitives.Tls;
 
 namespace Synod.Transport.Tls;
 
@@ -12,8 +12,7 @@ namespace Synod.Transport.Tls;
 /// Performs TLS handshakes with the current content of its files. It closes open connections whose certificate is
 /// revoked, or whose authority is removed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsEndpoint : IDisposable
+internal sealed class TlsEndpoint : IDisposable
 {
     private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefusalLineInterval = TimeSpan.FromSeconds(10);

@@ -36,8 +36,7 @@ internal sealed record TlsFiles(
 internal sealed record TlsIdentity(string File, X509Certificate2Collection Chain, SslStreamCertificateContext Context);
 
 /// <summary>A file for TLS is missing or malformed. The message is one line for the operator.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TlsFileException : Exception
+internal sealed class TlsFileException : Exception
 {
     internal TlsFileException(string message, Exception? cause = null)
         : base(message, cause)

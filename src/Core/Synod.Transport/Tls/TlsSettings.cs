@@ -4,8 +4,7 @@ using System.Security.Authentication;
 namespace Synod.Transport.Tls;
 
 /// <summary>The PEM files and the rules of TLS on the ports for clients, or on the links between members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TlsSettings
+internal sealed record TlsSettings
 {
     /// <summary>This node's certificate, followed by the certificates of intermediate authorities.</summary>
     public required string CertificateFile { get; init; }

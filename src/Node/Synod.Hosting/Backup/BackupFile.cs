@@ -7,7 +7,7 @@ using Synod.Node.Stores.Registers;
 namespace Synod.Hosting.Backup;
 
 /// <summary>Verifies and restores what <see cref="NodeHost.BackupAsync"/> has written. No node needs to run.</summary>
-public static class BackupFile
+internal static class BackupFile
 {
     /// <summary>More than the writes that a cluster can have taken since a backup.</summary>
     public const long SkippedRevisionsDefault = Epoch.SkippedWithoutClock;

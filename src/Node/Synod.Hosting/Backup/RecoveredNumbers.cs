@@ -13,8 +13,7 @@ namespace Synod.Hosting.Backup;
 /// Moves the revisions, versions and fencing tokens of a recovered member above those of the writes that were lost with
 /// the other members. It writes a snapshot, not a new kind of command, so every release can read the result.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecoveredNumbers
+internal static class RecoveredNumbers
 {
     /// <summary>Recovers a directory. If that fails or is interrupted, no node starts until it is repeated.</summary>
     /// <param name="files">The data directory.</param>

@@ -1,4 +1,3 @@
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;

@@ -2,14 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using DnsClient;
-using Synod.Hosting.Cluster;
 using Synod.Node.Discovery;
+using Synod.Node.Settings;
 
 namespace Synod.Hosting.Discovery;
 
 /// <summary>Finds instances by names in the DNS. It keeps no answer, because instances come and go quickly.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DnsSource
+internal sealed class DnsSource
 {
     private const string Forms = "write NAME:PORT or srv:NAME; with a name server of your choice, "
         + "dns://SERVER/NAME:PORT or srv://SERVER/NAME";

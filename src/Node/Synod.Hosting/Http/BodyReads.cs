@@ -6,8 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace Synod.Hosting.Http;
 
 /// <summary>Reads the body of a request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BodyReads
+internal static class BodyReads
 {
     /// <summary>
     /// Like <see cref="PipeReader.ReadAsync"/>. Kestrel gets no token, because it takes a read that has thrown for one

@@ -8,8 +8,7 @@ namespace Synod.Hosting.Http;
 /// Distinguishes a client that has disconnected from a fault of the server. A disconnected client is normal and must
 /// not be logged as an error.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClientGone
+internal static class ClientGone
 {
     /// <summary>
     /// The time within which Kestrel cancels the token of an aborted request after the request's pipes have failed.

@@ -5,8 +5,7 @@ using Synod.Transport.Tls;
 namespace Synod.Hosting.Http;
 
 /// <summary>The addresses of an <see cref="IConnectionApi"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConnectionEndpoint
+internal sealed class ConnectionEndpoint
 {
     private readonly List<ListenAddress> _listening = [];
 

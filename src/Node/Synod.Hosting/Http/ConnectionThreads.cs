@@ -16,8 +16,7 @@ namespace Synod.Hosting.Http;
 /// docs/internals/threads.md.
 /// </summary>
 /// <param name="connection">The connection.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConnectionThreads(ConnectionContext connection)
+internal sealed class ConnectionThreads(ConnectionContext connection)
 {
     /// <inheritdoc cref="ThreadPolicy.BytesMax"/>
     public const int InlineBytesMax = ThreadPolicy.BytesMax;

@@ -6,8 +6,7 @@ namespace Synod.Hosting.Http;
 /// A hostile site can point its own DNS name to the address of a node. The browser then treats the node as a part of
 /// that site, and lets its scripts use it. Only the host name of the request shows this.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DnsRebinding
+internal static class DnsRebinding
 {
     /// <summary>Whether a page with this host cannot belong to such a site.</summary>
     /// <param name="host">The host, without a port.</param>

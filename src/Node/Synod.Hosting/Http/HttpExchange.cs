@@ -6,8 +6,7 @@ namespace Synod.Hosting.Http;
 /// A request and its response. Kestrel reuses the object for later requests of the same connection or HTTP/2 stream, so
 /// that a busy connection allocates nothing for it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpExchange
+internal sealed class HttpExchange
 {
     /// <summary>The request and its response.</summary>
     public DefaultHttpContext Http { get; } = new();

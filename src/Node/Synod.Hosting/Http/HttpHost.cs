@@ -19,8 +19,7 @@ namespace Synod.Hosting.Http;
 /// The HTTP server of a node, shared by all of its HTTP APIs. Add the APIs before the start. The host also serves
 /// <c>/metrics</c>, <c>/version</c> and the pages of the APIs.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HttpHost : IAsyncDisposable
+internal sealed class HttpHost : IAsyncDisposable
 {
     /// <summary>The limit for received bytes of a connection that are not read yet. It is Kestrel's default.</summary>
     private const int ReadBufferBytesMax = 1024 * 1024;

@@ -3,8 +3,7 @@ using Synod.Transport.Tls;
 namespace Synod.Hosting.Http;
 
 /// <summary>Addresses and limits of an <see cref="HttpHost"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpHostOptions
+internal sealed record HttpHostOptions
 {
     /// <summary>
     /// The largest <see cref="StreamsPerConnectionMax"/>. Kestrel computes four times this number in a 32-bit integer.

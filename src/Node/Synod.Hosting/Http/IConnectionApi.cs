@@ -6,8 +6,7 @@ namespace Synod.Hosting.Http;
 /// A client protocol other than HTTP. Its connections count towards the limit of the <see cref="HttpHost"/>. The host
 /// disposes the API before it closes the connections.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IConnectionApi : IAsyncDisposable
+internal interface IConnectionApi : IAsyncDisposable
 {
     /// <summary>The scheme of the addresses, for example <c>redis</c>.</summary>
     string Scheme { get; }

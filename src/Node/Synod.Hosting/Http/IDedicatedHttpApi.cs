@@ -6,8 +6,7 @@ namespace Synod.Hosting.Http;
 /// An HTTP API with addresses of its own, on which it serves every path. Its connections count towards the limit of the
 /// <see cref="HttpHost"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IDedicatedHttpApi : IDisposable
+internal interface IDedicatedHttpApi : IDisposable
 {
     /// <summary>Where to listen, as in <see cref="HttpHostOptions.ListenUrls"/>.</summary>
     IReadOnlyList<string> ListenUrls { get; }

@@ -7,8 +7,7 @@ namespace Synod.Hosting.Http;
 /// A client protocol that is served by an <see cref="HttpHost"/>. The host disposes the API before it closes the
 /// connections. The API must then end all open calls with a status that clients understand.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IHttpApi : IAsyncDisposable
+internal interface IHttpApi : IAsyncDisposable
 {
     /// <summary>Pages that this API adds to the host, by path.</summary>
     IReadOnlyDictionary<string, PlainPage> Pages { get; }

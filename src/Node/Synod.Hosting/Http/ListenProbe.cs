@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Transport;
 
 namespace Synod.Hosting.Http;

@@ -6,8 +6,7 @@ namespace Synod.Hosting.Http;
 /// Limits the pages that are being sent over HTTP/2. One connection can request any number of pages and read none, and
 /// each page would stay in memory. HTTP/1.1 has one request for each connection, so it is never refused.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PageLimit
+internal sealed class PageLimit
 {
     /// <summary>The most pages in progress. Further requests get the status 503.</summary>
     public const int PagesMax = 128;

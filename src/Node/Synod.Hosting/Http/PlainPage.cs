@@ -4,8 +4,7 @@ using Microsoft.AspNetCore.Http;
 namespace Synod.Hosting.Http;
 
 /// <summary>A short text or JSON page for people, probes and scrapers, over HTTP/1.1 and HTTP/2.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class PlainPage
+internal abstract class PlainPage
 {
     /// <summary>The content type of text.</summary>
     public const string Text = "text/plain";

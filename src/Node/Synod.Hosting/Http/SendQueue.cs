@@ -8,8 +8,7 @@ namespace Synod.Hosting.Http;
 /// Linux queues megabytes for a socket, and accepts more only after a third of them has left. A slow client would look
 /// silent for that long, and would be disconnected as stalled.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SendQueue
+internal static class SendQueue
 {
     private const int LinuxTcpLevel = 6;
     private const int LinuxTcpNotSentLowWater = 25;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Synod.Hosting.Product;
 
 namespace Synod.Hosting.Http;
 

@@ -1,11 +1,12 @@
+using Synod.Node.Limits;
+
 namespace Synod.Hosting.Limits;
 
 /// <summary>
 /// Counts the bytes that clients hold together for one purpose. A caller can try to take bytes, take them even above
 /// the limit, or wait for room. Any thread may call it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public class ByteBudget
+internal class ByteBudget
 {
     private readonly Func<long> _bytesMax;
     private long _bytes;

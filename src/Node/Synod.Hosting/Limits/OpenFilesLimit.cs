@@ -6,8 +6,7 @@ namespace Synod.Hosting.Limits;
 /// The number of file descriptors that the operating system allows this process. Sockets, files and loaded assemblies
 /// count.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class OpenFilesLimit
+internal static partial class OpenFilesLimit
 {
     /// <summary>The result if the operating system sets no limit.</summary>
     private const int Unlimited = 1_048_576;

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine;
-using Synod.Hosting.Cluster;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Paxos;

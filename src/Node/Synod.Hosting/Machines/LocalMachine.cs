@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Product;
 using Synod.Hosting.Threads;
 using Synod.Node.Machines;
 using Synod.Paxos;

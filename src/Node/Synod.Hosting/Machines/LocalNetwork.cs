@@ -7,7 +7,6 @@ using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting.Certificates;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Logging;
 using Synod.Node.Machines;

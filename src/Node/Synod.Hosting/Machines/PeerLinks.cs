@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine;
-using Synod.Hosting.Cluster;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Paxos;

@@ -5,8 +5,7 @@ namespace Synod.Hosting.Metrics;
 /// <summary>The file descriptors of this process.</summary>
 /// <param name="Open">How many are open.</param>
 /// <param name="Limit">The soft limit; infinite if there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FileDescriptors(int Open, double Limit)
+internal readonly record struct FileDescriptors(int Open, double Limit)
 {
     private const string Folder = "/proc/self/fd";
     private const string LimitsFile = "/proc/self/limits";

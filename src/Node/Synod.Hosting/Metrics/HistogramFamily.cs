@@ -6,8 +6,7 @@ namespace Synod.Hosting.Metrics;
 /// <summary>One histogram of a family.</summary>
 /// <param name="Labels">The text between the braces, or an empty text.</param>
 /// <param name="Durations">The recorded durations.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistogramSeries(string Labels, DurationHistogram Durations);
+internal sealed record HistogramSeries(string Labels, DurationHistogram Durations);
 
 /// <summary>
 /// A histogram of durations that is not an instrument of <c>System.Diagnostics.Metrics</c>, because that library has no
@@ -16,8 +15,7 @@ public sealed record HistogramSeries(string Labels, DurationHistogram Durations)
 /// <param name="Name">The name on the page, with its unit.</param>
 /// <param name="Description">One sentence.</param>
 /// <param name="Series">The histograms, enumerated for each page. Those with equal labels are added up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistogramFamily(string Name, string Description, IEnumerable<HistogramSeries> Series)
+internal sealed record HistogramFamily(string Name, string Description, IEnumerable<HistogramSeries> Series)
 {
     /// <summary>Writes the family as Prometheus text.</summary>
     public void WriteTo(StringBuilder text)

@@ -2,9 +2,9 @@ using System.Diagnostics.Metrics;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Limits;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
+using Synod.Node.Limits;
 using Synod.Node.Logging;
 
 namespace Synod.Hosting.Metrics;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Text;
 using Synod.Hosting.Limits;
+using Synod.Hosting.Product;
 
 namespace Synod.Hosting.Metrics;
 

@@ -4,8 +4,7 @@ using System.Text;
 namespace Synod.Hosting.Metrics;
 
 /// <summary>The text format of Prometheus, version 0.0.4.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PrometheusText
+internal static class PrometheusText
 {
     /// <summary>The content type.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";

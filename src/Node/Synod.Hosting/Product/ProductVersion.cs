@@ -1,10 +1,9 @@
 using System.Reflection;
 
-namespace Synod.Hosting;
+namespace Synod.Hosting.Product;
 
 /// <summary>The version of Synod itself, not of the protocols that it implements.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProductVersion
+internal static class ProductVersion
 {
     private const int CommitCharactersShown = 12;
 

@@ -6,8 +6,7 @@ using Synod.KeyValue.Access;
 namespace Synod.Hosting.Security;
 
 /// <summary>Authorizes work that the store does not see, such as a change of members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AccessChecks
+internal static class AccessChecks
 {
     /// <summary>Checks the rights of a caller.</summary>
     /// <param name="node">The node.</param>

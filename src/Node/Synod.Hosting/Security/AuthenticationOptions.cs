@@ -1,8 +1,7 @@
 namespace Synod.Hosting.Security;
 
 /// <summary>The settings of logins on one node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthenticationOptions
+internal sealed record AuthenticationOptions
 {
     /// <summary>The lowest <see cref="BcryptCost"/>.</summary>
     public const int BcryptCostMin = 4;

@@ -15,15 +15,13 @@ namespace Synod.Hosting.Security;
 /// <summary>The result of checking a password or a token.</summary>
 /// <param name="Caller">The caller. It is anonymous after a failure, and if the cluster needs no authentication.</param>
 /// <param name="Failure">Why the client is refused, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Login(Caller Caller, Failure? Failure = null);
+internal readonly record struct Login(Caller Caller, Failure? Failure = null);
 
 /// <summary>
 /// Finds the caller behind a password or a token, for all APIs of a node. <see cref="Rights"/> decides what the caller
 /// may do.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Authenticator(INode node, AuthenticationOptions options, TimeProvider time, ILogger log)
+internal sealed class Authenticator(INode node, AuthenticationOptions options, TimeProvider time, ILogger log)
 {
     /// <summary>Longer names and passwords are refused at once, so that waiting logins use little memory.</summary>
     private const int CredentialCharactersMax = 1024;

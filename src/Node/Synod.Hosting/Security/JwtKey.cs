@@ -5,8 +5,7 @@ using System.Text;
 namespace Synod.Hosting.Security;
 
 /// <summary>The key that signs and verifies JSON Web Tokens with one algorithm of RFC 7518.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JwtKey
+internal sealed class JwtKey
 {
     private const int RsaBitsMin = 2048;
 

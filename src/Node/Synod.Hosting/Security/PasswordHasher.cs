@@ -11,8 +11,7 @@ namespace Synod.Hosting.Security;
 /// processors, so that logins do not delay requests.
 /// </summary>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because nothing uses its wait handle.
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class PasswordHasher(int cost)
+internal sealed partial class PasswordHasher(int cost)
 #pragma warning restore CA1001
 {
     /// <summary>The longest password. bcrypt ignores further bytes.</summary>

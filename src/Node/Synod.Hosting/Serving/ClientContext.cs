@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Engine.Requests;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Security;
+using Synod.Node.Limits;
 
 namespace Synod.Hosting.Serving;
 
@@ -12,8 +13,7 @@ namespace Synod.Hosting.Serving;
 /// <see cref="HostedNode.ContextOf"/>. See also <see cref="StallRule"/> and <see cref="NodeCalls"/>.
 /// </summary>
 /// <param name="api">The name of the API in metrics and memory shares, such as <c>redis</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientContext(string api)
+internal sealed class ClientContext(string api)
 {
     /// <summary>The users of the cluster; null allows everything to every client.</summary>
     public Authenticator? Authenticator { get; init; }

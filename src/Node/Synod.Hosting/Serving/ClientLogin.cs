@@ -12,8 +12,7 @@ namespace Synod.Hosting.Serving;
 /// The caller of one connection or HTTP request, by one rule for all APIs. A password or token counts before the
 /// certificate. A failed login changes nothing. Rights always follow the present users of the node.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientLogin
+internal sealed class ClientLogin
 {
     private const string Bearer = "Bearer ";
 

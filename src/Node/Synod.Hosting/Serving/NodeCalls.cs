@@ -10,15 +10,13 @@ namespace Synod.Hosting.Serving;
 /// <summary>The end of a request to a store.</summary>
 /// <param name="Value">The result; the default after a failure.</param>
 /// <param name="Failure">Why there is no result, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeAnswer<T>(T Value, Failure? Failure);
+internal readonly record struct NodeAnswer<T>(T Value, Failure? Failure);
 
 /// <summary>
 /// Requests to a store that can be awaited. Their functions run on the apply actor, and the caller continues on the
 /// thread pool. Each call allocates a task, so the most frequent requests have classes of their own.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodeCalls
+internal static class NodeCalls
 {
     /// <summary>Reads the keys, if the caller has the role root or <paramref name="isAllowed"/> agrees.</summary>
     public static Task<NodeAnswer<T>> ReadAsync<T>(

@@ -5,8 +5,7 @@ using Synod.Hosting.Metrics;
 namespace Synod.Hosting.Serving;
 
 /// <summary>How a request has ended, in the same terms for all APIs.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RequestResult
+internal enum RequestResult
 {
     /// <summary>The client got its result.</summary>
     Ok,
@@ -19,8 +18,7 @@ public enum RequestResult
 }
 
 /// <summary>Counts of requests. The host adds up all that belong to one API.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRequestCounts
+internal interface IRequestCounts
 {
     /// <summary>The bytes of requests.</summary>
     long ReceivedBytes { get; }
@@ -36,8 +34,7 @@ public interface IRequestCounts
 }
 
 /// <summary>The requests of one API. Any thread may count, without a lock or an allocation.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestMetrics : IRequestCounts
+internal sealed class RequestMetrics : IRequestCounts
 {
     private readonly long[] _results = new long[(int)RequestResult.ServerError + 1];
     private long _receivedBytes;

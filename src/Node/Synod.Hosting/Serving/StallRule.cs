@@ -5,8 +5,7 @@ namespace Synod.Hosting.Serving;
 /// waiting for the client counts. A pause of this process counts as one check at most.
 /// </summary>
 /// <param name="blocksOthers">Whether other clients need the memory that this client holds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StallRule(Func<bool> blocksOthers)
+internal sealed class StallRule(Func<bool> blocksOthers)
 {
     /// <summary>Less than this is no progress. Otherwise a client could keep its memory with single bytes.</summary>
     public const int ProgressBytesMin = 64 * 1024;

@@ -1,8 +1,7 @@
 namespace Synod.Hosting.Serving;
 
 /// <summary>Checks a <see cref="StallRule"/> for transfers that have no single task to wait for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StallTimer : IDisposable
+internal sealed class StallTimer : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly ITimer _timer;

@@ -14,8 +14,7 @@ namespace Synod.Hosting.Stores;
 /// <summary>
 /// Founds a cluster in which one group has a state from elsewhere, such as the files of another product.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ImportedGroup
+internal static class ImportedGroup
 {
     /// <summary>The checksum of the state chooses among so many first slots for the keys.</summary>
     private const ulong SlotsOfSumMax = 1 << 30;

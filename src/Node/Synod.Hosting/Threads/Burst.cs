@@ -4,8 +4,7 @@ namespace Synod.Hosting.Threads;
 /// A short run of work on one thread, such as the requests in one packet. Wakes of other threads wait for its end.
 /// Otherwise the first item would wake a thread, and that thread would run a whole turn for one item.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct Burst
+internal readonly ref struct Burst
 {
     [ThreadStatic]
     private static Delayed? _ofThread;

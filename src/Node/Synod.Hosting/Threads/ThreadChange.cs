@@ -3,8 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Synod.Hosting.Threads;
 
 /// <summary>Awaiting it continues behind all queued work of the thread pool. The default continues at once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct ThreadChange : ICriticalNotifyCompletion
+internal readonly struct ThreadChange : ICriticalNotifyCompletion
 {
     private readonly bool _isNeeded;
 

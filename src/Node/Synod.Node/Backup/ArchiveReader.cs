@@ -1,8 +1,8 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting.Backup;
 using Synod.Node.Stores;
+using Synod.Paxos;
 using Synod.Storage.Snapshots;
 
 namespace Synod.Node.Backup;

@@ -28,4 +28,4 @@ public sealed record SavedStore(string Name, string Content, long Bytes);
 /// <param name="BytesEstimated">
 /// The length of the whole backup, as its member has estimated it at the beginning.
 /// </param>
-public readonly record struct BackupProgress(string Store, long Bytes, long BytesEstimated);
+internal readonly record struct BackupProgress(string Store, long Bytes, long BytesEstimated);

@@ -1,5 +1,5 @@
-using Synod.Hosting;
 using Synod.KeyValue.Access;
+using Synod.Node.Strength;
 
 namespace Synod.Node.Checkup;
 

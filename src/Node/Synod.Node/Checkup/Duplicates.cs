@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Synod.Engine.Membership;
-using Synod.Hosting.Cluster;
 using Synod.Node.Cluster;
 using Synod.Node.Logging;
+using Synod.Node.Settings;
 using Synod.Paxos;
 
 namespace Synod.Node.Checkup;

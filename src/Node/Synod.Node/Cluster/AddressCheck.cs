@@ -1,10 +1,10 @@
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Settings;
 using Synod.Storage.Identity;
 
 namespace Synod.Node.Cluster;

@@ -1,6 +1,6 @@
 using Synod.Contracts.Messages;
 using Synod.Engine.Membership;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Paxos;
 
 namespace Synod.Node.Cluster;

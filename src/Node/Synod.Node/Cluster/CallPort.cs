@@ -1,6 +1,6 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Limits;
 using Synod.Node.Directories;
+using Synod.Node.Limits;
 using Synod.Node.Machines;
 
 namespace Synod.Node.Cluster;

@@ -1,8 +1,7 @@
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Node.Machines;
+using Synod.Node.Settings;
 
 namespace Synod.Node.Cluster;
 

@@ -3,7 +3,6 @@ using Synod.Engine;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Node.Discovery;
 using Synod.Node.Logging;
 using Synod.Node.Machines;

@@ -1,8 +1,7 @@
 using System.Text;
 using Synod.Engine.Membership;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Node.Logging;
+using Synod.Node.Settings;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 

@@ -1,5 +1,5 @@
 using Synod.Contracts;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.Node.Machines;
 using Synod.Paxos;
 using Synod.Storage.Disks;

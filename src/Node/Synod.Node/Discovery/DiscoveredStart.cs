@@ -1,8 +1,6 @@
 using Synod.Engine.Discovery;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;

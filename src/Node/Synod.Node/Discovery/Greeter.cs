@@ -1,8 +1,6 @@
 using Synod.Engine.Discovery;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
 using Synod.Node.Machines;
+using Synod.Node.Settings;
 
 namespace Synod.Node.Discovery;
 

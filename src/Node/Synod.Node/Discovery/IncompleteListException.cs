@@ -1,4 +1,4 @@
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 
 namespace Synod.Node.Discovery;
 

@@ -3,7 +3,6 @@ using Synod.Contracts;
 using Synod.Engine.Discovery;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Cluster;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;

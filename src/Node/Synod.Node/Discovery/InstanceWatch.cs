@@ -2,10 +2,10 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Discovery;
 using Synod.Engine.Membership;
-using Synod.Hosting.Discovery;
 using Synod.KeyValue;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Node.Settings;
 using Synod.Node.Strength;
 using Synod.Paxos;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Synod.Hosting.Limits;
+namespace Synod.Node.Limits;
 
 /// <summary>
 /// How many clients a node serves. The limits follow from what the operating system allows the process.
@@ -8,8 +8,7 @@ namespace Synod.Hosting.Limits;
 /// <param name="ConnectionsMax">The most connections.</param>
 /// <param name="OpenCallsMax">The most open calls on all connections.</param>
 /// <param name="WatchersMax">The most watchers on all streams.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMax, int WatchersMax)
+internal readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMax, int WatchersMax)
 {
     /// <summary>
     /// File descriptors for everything except clients and peers. A running node has about 180: two for each loaded

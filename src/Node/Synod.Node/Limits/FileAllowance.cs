@@ -1,11 +1,10 @@
-namespace Synod.Hosting.Limits;
+namespace Synod.Node.Limits;
 
 /// <summary>
 /// The files that a state machine may keep open. The node does not give their descriptors to clients.
 /// </summary>
 /// <param name="wanted">The most files that the state machine can use.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FileAllowance(int wanted)
+internal sealed class FileAllowance(int wanted)
 {
     /// <summary>The most files that the state machine can use.</summary>
     public int Wanted { get; } = wanted;

@@ -5,7 +5,7 @@ using Synod.KeyValue.Values;
 using Synod.Paxos.Multi;
 using Synod.Storage.Journals;
 
-namespace Synod.Hosting.Limits;
+namespace Synod.Node.Limits;
 
 /// <summary>
 /// The limits that each part of a node wants, so that it works in a container of 512 MB and on a machine with 16 GB.
@@ -13,8 +13,7 @@ namespace Synod.Hosting.Limits;
 /// </summary>
 /// <param name="MemoryBytes">The memory that the process may use.</param>
 /// <param name="QuotaBytes">The store's quota that the operator has set; 0 for as much as memory allows.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemoryBudget(long MemoryBytes, long QuotaBytes = 0)
+internal sealed record MemoryBudget(long MemoryBytes, long QuotaBytes = 0)
 {
     /// <summary>
     /// The longest command of a group beside the keys. It must be the same on all members: a member that refused a

@@ -1,12 +1,11 @@
-namespace Synod.Hosting.Limits;
+namespace Synod.Node.Limits;
 
 /// <summary>
 /// Divides the memory of a node among its stores and APIs. Each part claims its shares when it starts, and the earlier
 /// shares shrink to make room. Stored data gets a fifth to half of the memory, and buffers get what remains.
 /// </summary>
 /// <param name="memoryBytes">The memory that the process may use. By default, every claim gets what it wants.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryLedger(long memoryBytes = long.MaxValue)
+internal sealed class MemoryLedger(long memoryBytes = long.MaxValue)
 {
     /// <summary>The part for shares that all stores and APIs use together.</summary>
     internal const string Node = "node";

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
-using Synod.Hosting.Limits;
 
 namespace Synod.Node.Limits;
 

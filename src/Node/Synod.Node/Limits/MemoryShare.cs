@@ -1,8 +1,7 @@
-namespace Synod.Hosting.Limits;
+namespace Synod.Node.Limits;
 
 /// <summary>The memory that a <see cref="MemoryLedger"/> gives to one purpose. Any thread may read it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryShare
+internal sealed class MemoryShare
 {
     private long _bytesMax;
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Engine;
 using Synod.Engine.Snapshots;
 using Synod.Hosting;
-using Synod.Hosting.Limits;
 using Synod.KeyValue;
 using Synod.KeyValue.Watches;
 using Synod.Node.Logging;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Engine.Membership;
-using Synod.Hosting.Cluster;
+using Synod.Node.Settings;
 using Synod.Paxos;
 
 namespace Synod.Node.Logging;

@@ -2,7 +2,8 @@ using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Hosting;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
+using Synod.Node.Settings;
 using Synod.Storage.Identity;
 
 namespace Synod.Node.Machines;

@@ -1,8 +1,6 @@
-using Synod.Hosting.Cluster;
-
-namespace Synod.Hosting;
+namespace Synod.Node.Settings;
 
 /// <summary>One member of the initial cluster. The list of members is the same on every node.</summary>
 /// <param name="Name">The member's name.</param>
 /// <param name="PeerUrl">Where the other members reach it.</param>
-public sealed record ClusterMember(string Name, NodeUrl PeerUrl);
+internal sealed record ClusterMember(string Name, NodeUrl PeerUrl);

@@ -1,15 +1,13 @@
 using Synod.Engine.Discovery;
 using Synod.Engine.Membership;
-using Synod.Hosting.Cluster;
 
-namespace Synod.Hosting.Discovery;
+namespace Synod.Node.Settings;
 
 /// <summary>
 /// Lets instances find each other, found their cluster, and join and leave it without an operator. They use mutual TLS,
 /// with the cluster's secret or with certificates.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DiscoveryOptions
+internal sealed record DiscoveryOptions
 {
     /// <summary>The port for other members, unless a setting names one.</summary>
     public const int PortDefault = 2380;

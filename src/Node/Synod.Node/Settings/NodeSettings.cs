@@ -1,8 +1,5 @@
 using System.Text;
 using Synod.Engine;
-using Synod.Hosting;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;

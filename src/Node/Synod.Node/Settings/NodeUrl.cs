@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Synod.Hosting.Cluster;
+namespace Synod.Node.Settings;
 
 /// <summary>
 /// An address: <c>http://host:port</c>, <c>https://host:port</c>, or a socket file for local clients. Peers can also use
@@ -11,7 +11,7 @@ namespace Synod.Hosting.Cluster;
 /// </summary>
 /// <param name="Host">An IP address or a host name; empty for a socket file.</param>
 /// <param name="Port">The port; 0 for a socket file.</param>
-public sealed record NodeUrl(string Host, int Port)
+internal sealed record NodeUrl(string Host, int Port)
 {
     private const string Example = "http://127.0.0.1:2379";
     private const string HttpScheme = "http://";

@@ -1,6 +1,6 @@
-using Synod.Contracts;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
+using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores;
 

@@ -1,7 +1,7 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Limits;
 using Synod.Node.Backup;
 using Synod.Node.Directories;
+using Synod.Node.Limits;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores;

@@ -1,6 +1,5 @@
 using Synod.Engine.Membership;
 using Synod.Engine.Proofs;
-using Synod.Hosting;
 using Synod.Paxos;
 
 namespace Synod.Node.Strength;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
-using Synod.Hosting;
 using Synod.Node.Stores;
 
 namespace Synod.Node.Strength;

@@ -1,4 +1,4 @@
-namespace Synod.Hosting;
+namespace Synod.Node.Strength;
 
 /// <summary>One reason why stores of a cluster can take fewer failures than they should.</summary>
 /// <param name="Stores">The names of the stores.</param>
@@ -6,8 +6,7 @@ namespace Synod.Hosting;
 /// <param name="Cause">A fixed word for metrics and scripts, such as <c>down</c> or <c>disk_full</c>.</param>
 /// <param name="Problem">The cause with its details.</param>
 /// <param name="Remedy">What an operator can do. It is the same for all weaknesses with this cause.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Weakness(IReadOnlyList<string> Stores, string Member, string Cause, string Problem, string Remedy)
+internal sealed record Weakness(IReadOnlyList<string> Stores, string Member, string Cause, string Problem, string Remedy)
 {
     /// <summary>All of it in one line.</summary>
     public string Text =>

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Synod.Client.Hosting;
-using Synod.Storage.Disks;
+using Synod.Primitives;
 
 namespace Synod.Client.Configuration;
 

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Synod.Primitives.Tls;
 
 namespace Synod.Client.Etcd;
 

@@ -1,5 +1,6 @@
 using Synod.Client.Etcd;
 using Synod.Coordination;
+using Synod.Primitives.Leases;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client.Leases;

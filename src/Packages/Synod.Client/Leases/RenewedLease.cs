@@ -1,4 +1,5 @@
 using Synod.Client.Etcd;
+using Synod.Primitives.Leases;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client.Leases;

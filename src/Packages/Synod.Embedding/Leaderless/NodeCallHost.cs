@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Synod.Client.Leases;
 using Synod.Node.Stores.Registers.Calls;
+using Synod.Primitives.Leases;
 using Synod.Registers;
 
 namespace Synod.Leaderless;

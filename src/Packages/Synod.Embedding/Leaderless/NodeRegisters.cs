@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Synod.Client;
 using Synod.Client.Hosting;
-using Synod.Hosting;
+using Synod.Node.Stores.Registers;
 using Synod.Node.Stores.Registers.Calls;
 using Synod.Registers.Requests;
 using Synod.Registers.Values;

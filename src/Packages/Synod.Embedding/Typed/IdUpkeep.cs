@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 
 namespace Synod.Typed;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Synod.Contracts;
 using Synod.Contracts.Typed;
+using Synod.Paxos;
 
 namespace Synod.Typed;
 

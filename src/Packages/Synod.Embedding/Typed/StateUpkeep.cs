@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Hosting;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 
 namespace Synod.Typed;
 

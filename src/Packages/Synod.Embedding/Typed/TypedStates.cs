@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Synod.Contracts.Typed;
 using Synod.Hosting;
+using Synod.Node.Stores.Groups;
 using Synod.Paxos;
 
 namespace Synod.Typed;

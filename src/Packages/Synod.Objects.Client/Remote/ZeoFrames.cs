@@ -12,7 +12,7 @@ internal delegate T ResultReader<T>(ref MessagePackReader reader);
 
 /// <summary>
 /// Messages to a server: an array with an id, a flag, a name and arguments. The length comes first.
-/// The commands that import and export a database compile this file too.
+/// The commands that import and export a database use it too.
 /// </summary>
 internal sealed class ZeoFrames
 {

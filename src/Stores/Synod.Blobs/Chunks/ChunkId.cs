@@ -4,8 +4,7 @@ using System.Security.Cryptography;
 namespace Synod.Blobs.Chunks;
 
 /// <summary>The address of a chunk: the SHA-256 of its content.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ChunkId(UInt128 High, UInt128 Low)
+internal readonly record struct ChunkId(UInt128 High, UInt128 Low)
 {
     /// <summary>The length of an address.</summary>
     public const int Bytes = 32;

@@ -1,8 +1,7 @@
 namespace Synod.Blobs.Chunks;
 
 /// <summary>The result of an operation on one copy of a chunk. The numbers are on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ChunkStatus : byte
+internal enum ChunkStatus : byte
 {
     /// <summary>The disk has failed, or the node does not answer.</summary>
     Failed = 0,
@@ -21,8 +20,7 @@ public enum ChunkStatus : byte
 /// The chunks on the disk of one node. Operations on one chunk take effect in the order of their calls; otherwise an
 /// earlier deletion could remove an acknowledged copy. The disk logs its errors and does not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IChunkDisk
+internal interface IChunkDisk
 {
     /// <summary>Reads a chunk; null if it is missing or damaged.</summary>
     Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id);

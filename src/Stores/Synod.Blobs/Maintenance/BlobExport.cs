@@ -6,8 +6,7 @@ using Synod.Registers;
 namespace Synod.Blobs.Maintenance;
 
 /// <summary>Receives the content of an object store, one call at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBlobSink
+internal interface IBlobSink
 {
     /// <summary>Takes a register of the metadata.</summary>
     Task AddRegisterAsync(ReadOnlyMemory<byte> key, RegisterView state);
@@ -25,8 +24,7 @@ public interface IBlobSink
 /// </summary>
 /// <param name="node">The node that reads.</param>
 /// <param name="sink">Receives the copy.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlobExport(BlobNode node, IBlobSink sink)
+internal sealed class BlobExport(BlobNode node, IBlobSink sink)
 {
     /// <summary>Copies of an object share its chunks. A chunk that is no longer remembered is written again.</summary>
     private const int ChunksRememberedMax = 1 << 16;

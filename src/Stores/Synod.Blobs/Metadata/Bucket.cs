@@ -1,8 +1,7 @@
 namespace Synod.Blobs.Metadata;
 
 /// <summary>Whether a bucket keeps old versions. The numbers are on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Versioning : byte
+internal enum Versioning : byte
 {
     /// <summary>It has never kept them.</summary>
     Off = 0,
@@ -15,8 +14,7 @@ public enum Versioning : byte
 }
 
 /// <summary>A bucket. One that is deleted and created again has another id, so it inherits no objects.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
+internal sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
 {
     /// <summary>Whether old versions are kept.</summary>
     public Versioning Versioning { get; init; }
@@ -44,9 +42,7 @@ public sealed record Bucket(string Name, ulong Id, DateTimeOffset Created)
 }
 
 /// <summary>Identifies the register of an object.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ObjectKey(string Bucket, ulong BucketId, string Name);
+internal readonly record struct ObjectKey(string Bucket, ulong BucketId, string Name);
 
 /// <summary>A header or a tag.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Field(string Name, string Value);
+internal readonly record struct Field(string Name, string Value);

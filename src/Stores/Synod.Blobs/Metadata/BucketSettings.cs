@@ -2,8 +2,7 @@ namespace Synod.Blobs.Metadata;
 
 /// <summary>What the ACL of a bucket or a version allows beside the roles. The numbers are on disk.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Grants
+internal enum Grants
 {
     /// <summary>Only the roles count.</summary>
     None = 0,
@@ -19,8 +18,7 @@ public enum Grants
 }
 
 /// <summary>The settings of a bucket for web applications.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BucketSettings
+internal sealed record BucketSettings
 {
     /// <summary>The settings of a new bucket.</summary>
     public static BucketSettings None { get; } = new();
@@ -56,8 +54,7 @@ public sealed record BucketSettings
 /// <param name="PasswordStamp">Stands for the user's password when the key was created.</param>
 /// <param name="Created">The time of the creation.</param>
 /// <param name="Label">What the key is for.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AccessKey(ulong Id, ulong PasswordStamp, DateTimeOffset Created, string Label)
+internal sealed record AccessKey(ulong Id, ulong PasswordStamp, DateTimeOffset Created, string Label)
 {
     /// <summary>The id of the certificate whose revocation ends the key, or 0. An id needs data format 9.</summary>
     public ulong Certificate { get; init; }

@@ -5,8 +5,7 @@ using Synod.Registers.Copies;
 namespace Synod.Blobs.Metadata;
 
 /// <summary>The buckets and the records of objects. Every operation on one of them is linearizable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Catalog
+internal sealed class Catalog
 {
     private readonly RegisterCalls _registers;
 

@@ -9,8 +9,7 @@ namespace Synod.Blobs.Metadata;
 /// The change of the object store's registers: an expected version, followed by the new payload. Only the announcement
 /// of an upload is computed from the record, so that it needs no read before it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CompareAndSet : IChangeFunction, IRegisterClasses
+internal sealed class CompareAndSet : IChangeFunction, IRegisterClasses
 {
     internal const ulong AnyVersion = ulong.MaxValue;
 

@@ -1,8 +1,7 @@
 namespace Synod.Blobs.Metadata;
 
 /// <summary>Says when versions and multipart uploads expire. A number of days that is 0 means never.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LifecycleRule(string Id)
+internal sealed record LifecycleRule(string Id)
 {
     /// <summary>The rule applies to the keys that begin with it.</summary>
     public string Prefix { get; init; } = "";

@@ -11,8 +11,7 @@ internal readonly record struct RunningUpload(ulong Blob, NodeId Node, ulong Con
 /// The content of an object's register, with the pure rules that change it. A blob stays in this one register from the
 /// start of its upload until its deletion. Once it has left, it never returns.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ObjectRecord
+internal sealed record ObjectRecord
 {
     /// <summary>The record of a key that does not exist.</summary>
     public static ObjectRecord Empty { get; } = new();

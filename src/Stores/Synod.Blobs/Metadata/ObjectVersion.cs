@@ -1,12 +1,10 @@
 namespace Synod.Blobs.Metadata;
 
 /// <summary>A blob and its length in bytes. An empty blob has no list of chunks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Extent(ulong Blob, long Size);
+internal readonly record struct Extent(ulong Blob, long Size);
 
 /// <summary>One version of an object. The register decides the order, not the time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ObjectVersion(string Id, DateTimeOffset Modified)
+internal sealed record ObjectVersion(string Id, DateTimeOffset Modified)
 {
     /// <summary>The id of a version that was written while versioning was not enabled.</summary>
     public const string NullId = "null";
@@ -40,8 +38,7 @@ public sealed record ObjectVersion(string Id, DateTimeOffset Modified)
 }
 
 /// <summary>An acknowledged part of a multipart upload.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Part(int Number, Extent Extent, string ETag, DateTimeOffset Modified)
+internal sealed record Part(int Number, Extent Extent, string ETag, DateTimeOffset Modified)
 {
     /// <summary>Stands for the checksum that was verified with the upload of this part; 0 if none is known.</summary>
     public ulong ChecksumFingerprint { get; init; }
@@ -50,8 +47,7 @@ public sealed record Part(int Number, Extent Extent, string ETag, DateTimeOffset
 /// <summary>
 /// An open multipart upload: the future version without content, and the parts in order of their numbers.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Multipart(ObjectVersion Draft, IReadOnlyList<Part> Parts)
+internal sealed record Multipart(ObjectVersion Draft, IReadOnlyList<Part> Parts)
 {
     /// <summary>The id that clients use.</summary>
     public string Id => Draft.UploadId;

@@ -3,8 +3,7 @@ using Synod.KeyValue.Commands;
 namespace Synod.KeyValue.Access;
 
 /// <summary>The kind of an <see cref="AccessChange"/>. The numbers are on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AccessAction : byte
+internal enum AccessAction : byte
 {
     /// <summary>Turns authentication on. Earlier tokens become invalid.</summary>
     Enable = 0,
@@ -50,8 +49,7 @@ public enum AccessAction : byte
 }
 
 /// <summary>One change of users or roles. Properties that the action does not need are empty.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AccessChange(AccessAction action)
+internal sealed class AccessChange(AccessAction action)
 {
     /// <summary>What is changed.</summary>
     public AccessAction Action { get; } = action;

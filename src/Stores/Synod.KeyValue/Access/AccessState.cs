@@ -5,8 +5,7 @@ using Synod.Paxos;
 namespace Synod.KeyValue.Access;
 
 /// <summary>A user.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class User
+internal sealed class User
 {
     private readonly Lazy<Rights> _rights;
 
@@ -46,8 +45,7 @@ public sealed class User
 /// <summary>
 /// The users and roles of a cluster at one position of the log. An object never changes, so any thread can use it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AccessState
+internal sealed record AccessState
 {
     /// <summary>The role that allows everything, and the user that has it whenever authentication is on.</summary>
     public const string Root = "root";

@@ -3,8 +3,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Access;
 
 /// <summary>What a permission allows. The numbers are etcd's, and they are on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AccessMode : byte
+internal enum AccessMode : byte
 {
     /// <summary>Reads, comparisons and watches.</summary>
     Read = 0,
@@ -17,8 +16,7 @@ public enum AccessMode : byte
 }
 
 /// <summary>The store that a permission opens. The numbers are on disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GrantStore : byte
+internal enum GrantStore : byte
 {
     /// <summary>Each store that has names in the interval. Up to data format 8, there was no other kind.</summary>
     All = 0,
@@ -40,8 +38,7 @@ public enum GrantStore : byte
 }
 
 /// <summary>The permission of a role for an interval of names in a store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct KeyGrant(AccessMode mode, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd)
+internal readonly struct KeyGrant(AccessMode mode, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd)
 {
     /// <summary>What is allowed.</summary>
     public AccessMode Mode { get; } = mode;

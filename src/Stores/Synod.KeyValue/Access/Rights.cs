@@ -9,8 +9,7 @@ namespace Synod.KeyValue.Access;
 /// What one caller may do. This class makes the decisions for all APIs. An object never changes, so any thread can use
 /// it. <see cref="AccessState.RightsOf"/> finds the rights of a caller.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Rights
+internal sealed class Rights
 {
     private readonly KeySet _readable;
     private readonly KeySet _writable;

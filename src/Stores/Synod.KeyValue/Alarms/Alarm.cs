@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Alarms;
 
 /// <summary>The kind of an alarm. The numbers are in journals, so a number never changes its meaning.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AlarmKind : byte
+internal enum AlarmKind : byte
 {
     /// <summary>No alarm. Only malformed requests have this kind.</summary>
     None = 0,
@@ -19,12 +18,10 @@ public enum AlarmKind : byte
 /// The public id of the member that the alarm names. Only the kind of the alarm determines which commands are refused.
 /// </param>
 /// <param name="Kind">The kind of the alarm.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Alarm(ulong Member, AlarmKind Kind);
+internal readonly record struct Alarm(ulong Member, AlarmKind Kind);
 
 /// <summary>Limits of alarms.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AlarmLimits
+internal static class AlarmLimits
 {
     /// <summary>
     /// The most alarms at a time. It is far above the number of members, because alarms can name replaced members.

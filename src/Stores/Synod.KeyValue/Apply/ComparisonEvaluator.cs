@@ -1,7 +1,7 @@
-using Synod.Contracts;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Versions;
+using Synod.Paxos;
 using Synod.Storage.Values;
 
 namespace Synod.KeyValue.Apply;

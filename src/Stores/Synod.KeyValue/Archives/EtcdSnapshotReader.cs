@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
 using Synod.KeyValue.Leases;
 using Synod.KeyValue.Snapshots;
 using Synod.KeyValue.Values;
@@ -12,8 +11,7 @@ namespace Synod.KeyValue.Archives;
 /// <summary>
 /// Reads keys, leases, users and revisions from a database file of etcd. It omits the history, as after a compaction.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdSnapshotReader
+internal sealed class EtcdSnapshotReader
 {
     /// <summary>Indexes from this one on count as damage, because no log reaches them.</summary>
     private const ulong IndexMax = 1UL << 62;

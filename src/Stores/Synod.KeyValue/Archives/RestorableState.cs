@@ -11,8 +11,7 @@ namespace Synod.KeyValue.Archives;
 /// The state from a saved snapshot. It can become the initial state of a new cluster. Use it only once, and from one
 /// thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RestorableState
+internal sealed class RestorableState
 {
     private OrderedStore? _store;
     private readonly Func<(ValueFiles Files, ValueOptions Options)?, OrderedStore>? _readAgain;

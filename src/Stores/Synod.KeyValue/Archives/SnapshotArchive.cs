@@ -8,8 +8,7 @@ namespace Synod.KeyValue.Archives;
 /// up to a multiple of 512 bytes, and a SHA-256 hash. The host checks the hash. Snapshots are now saved in etcd's
 /// format.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotArchive
+internal sealed class SnapshotArchive
 {
     private readonly StateInstaller _installer = new(new OrderedStore(), isPadded: true);
 

@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Commands;
 
 /// <summary>Determines which commands an alarm refuses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandGrowth
+internal static class CommandGrowth
 {
     /// <summary>
     /// Whether a command takes space: a put, a grant, or a transaction with a put at any level, even if that put is not

@@ -4,8 +4,7 @@ namespace Synod.KeyValue.Commands;
 /// The kind of a command, or of an operation within a transaction. The numbers are in journals, so a number never
 /// changes its meaning.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CommandKind : byte
+internal enum CommandKind : byte
 {
     /// <summary>No operation. Only malformed or empty requests have this kind.</summary>
     None = 0,

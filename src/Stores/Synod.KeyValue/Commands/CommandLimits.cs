@@ -8,8 +8,7 @@ namespace Synod.KeyValue.Commands;
 /// <param name="TransactionOperationsMax">
 /// The most operations of a transaction: the length of its longest list, plus the operations of nested transactions.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommandLimits(int RequestBytesMax, int TransactionOperationsMax)
+internal sealed record CommandLimits(int RequestBytesMax, int TransactionOperationsMax)
 {
     /// <summary>
     /// The maximum nesting depth of transactions. Commands within the limits of <see cref="Default"/> never reach it,

@@ -3,8 +3,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Commands;
 
 /// <summary>Recognizes commands by their first bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandPeek
+internal static class CommandPeek
 {
     /// <summary>Whether a well-formed command is a compaction.</summary>
     public static bool IsCompaction(ReadOnlySpan<byte> command) =>

@@ -13,8 +13,7 @@ namespace Synod.KeyValue.Commands;
 /// cref="IsMalformed"/> stays true and all further fields are empty.
 /// </summary>
 /// <param name="command">The command's bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct CommandReader(ReadOnlySpan<byte> command)
+internal ref struct CommandReader(ReadOnlySpan<byte> command)
 {
     private ReadOnlySpan<byte> _rest = command;
     private ReadOnlySpan<byte> _callerName;

@@ -7,8 +7,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Commands;
 
 /// <summary>Validates commands without access to the store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandValidation
+internal static class CommandValidation
 {
     /// <summary>
     /// Validates a command before it is proposed. The store can still refuse a valid command because of its contents;

@@ -15,8 +15,7 @@ namespace Synod.KeyValue.Commands;
 /// transactions as well.
 /// </summary>
 /// <param name="output">Receives the bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct CommandWriter(IBufferWriter<byte> output)
+internal readonly ref struct CommandWriter(IBufferWriter<byte> output)
 {
     private const int ShortCommandBytes = 64;
 

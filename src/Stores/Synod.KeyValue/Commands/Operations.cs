@@ -3,8 +3,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Commands;
 
 /// <summary>A put.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct PutOperation
+internal readonly ref struct PutOperation
 {
     /// <summary>The key.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
@@ -26,8 +25,7 @@ public readonly ref struct PutOperation
 }
 
 /// <summary>A deletion of all keys in an interval.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct DeleteOperation
+internal readonly ref struct DeleteOperation
 {
     /// <summary>The first key.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
@@ -42,23 +40,20 @@ public readonly ref struct DeleteOperation
 /// <summary>A new lease.</summary>
 /// <param name="Id">The id; not 0.</param>
 /// <param name="TtlSeconds">The time to live after the grant and after each renewal, in seconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseGrant(long Id, long TtlSeconds);
+internal readonly record struct LeaseGrant(long Id, long TtlSeconds);
 
 /// <summary>The lengths of the three lists of a transaction, in the order in which the lists are written.</summary>
 /// <param name="Comparisons">The number of comparisons.</param>
 /// <param name="Success">The number of operations to execute if all comparisons hold.</param>
 /// <param name="Failure">The number of operations to execute if a comparison does not hold.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TxnShape(int Comparisons, int Success, int Failure)
+internal readonly record struct TxnShape(int Comparisons, int Success, int Failure)
 {
     /// <summary>The number that counts against the limit: the length of the longest list.</summary>
     public int Operations => Math.Max(Comparisons, Math.Max(Success, Failure));
 }
 
 /// <summary>The required relation between the store's data and the operand of a comparison.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ComparisonResult : byte
+internal enum ComparisonResult : byte
 {
     /// <summary>The store's data equals the operand.</summary>
     Equal = 0,
@@ -74,8 +69,7 @@ public enum ComparisonResult : byte
 }
 
 /// <summary>The property of a key that is compared.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ComparisonTarget : byte
+internal enum ComparisonTarget : byte
 {
     /// <summary>The number of puts since the key was created.</summary>
     Version = 0,
@@ -94,8 +88,7 @@ public enum ComparisonTarget : byte
 }
 
 /// <summary>A comparison. It holds if every key of the interval has the required relation to the operand.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct Comparison
+internal readonly ref struct Comparison
 {
     /// <summary>The first key.</summary>
     public ReadOnlySpan<byte> Key { get; init; }

@@ -4,8 +4,7 @@ namespace Synod.KeyValue.Compaction;
 /// How much history automatic compaction keeps. At most one of the two limits applies. Without a limit everything is
 /// kept, also at the quota.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CompactionOptions
+internal sealed record CompactionOptions
 {
     /// <summary>
     /// The number of revisions to keep; 0 for no limit. The default limits the memory under any load. A watcher that

@@ -3,8 +3,7 @@ namespace Synod.KeyValue.Leases;
 /// <summary>
 /// Limits of leases. They must be the same on every replica, because they affect the result of commands.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LeaseLimits
+internal static class LeaseLimits
 {
     /// <summary>
     /// The shortest time to live, in seconds. A grant with a shorter time gets this one. It is one and a half election

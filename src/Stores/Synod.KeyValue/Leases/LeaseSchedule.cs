@@ -14,8 +14,7 @@ namespace Synod.KeyValue.Leases;
 /// silent. It gives them a grace of half their time, in which a renewal waits for no write. It records the rest of the
 /// grace, so that further changes of leader do not extend it. See docs/decisions/0008.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseSchedule
+internal sealed class LeaseSchedule
 {
     internal const long MicrosecondsPerSecond = 1_000_000;
 

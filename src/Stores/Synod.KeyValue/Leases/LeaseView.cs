@@ -4,18 +4,15 @@ namespace Synod.KeyValue.Leases;
 /// <param name="Id">The id.</param>
 /// <param name="TtlSeconds">The time to live after each renewal, in seconds.</param>
 /// <param name="Keys">The number of attached keys.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseView(long Id, long TtlSeconds, int Keys);
+internal readonly record struct LeaseView(long Id, long TtlSeconds, int Keys);
 
 /// <summary>The remaining time of a lease, recorded for later leaders.</summary>
 /// <param name="Id">The id of the lease.</param>
 /// <param name="Microseconds">The remaining time; 0 means the full time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseTimeLeft(long Id, ulong Microseconds);
+internal readonly record struct LeaseTimeLeft(long Id, ulong Microseconds);
 
 /// <summary>The state of a lease in a leader's answer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LeaseState : byte
+internal enum LeaseState : byte
 {
     /// <summary>The lease does not exist.</summary>
     Gone = 0,
@@ -33,8 +30,7 @@ public enum LeaseState : byte
 /// <param name="State">The state of the lease.</param>
 /// <param name="TtlSeconds">The time to live after each renewal, in seconds; 0 if the lease does not exist.</param>
 /// <param name="LeftMicroseconds">The least remaining time at the moment of the answer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseAnswer(LeaseState State, long TtlSeconds, ulong LeftMicroseconds)
+internal readonly record struct LeaseAnswer(LeaseState State, long TtlSeconds, ulong LeftMicroseconds)
 {
     /// <summary>
     /// Whether the values are in their valid ranges. An answer with a valid checksum can still come from a faulty peer.

@@ -3,8 +3,7 @@ using Synod.KeyValue.Alarms;
 namespace Synod.KeyValue.Outcomes;
 
 /// <summary>An alarm was raised or cleared.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AlarmOutcome(long revision, IReadOnlyList<Alarm> alarms) : StoreOutcome(revision)
+internal sealed class AlarmOutcome(long revision, IReadOnlyList<Alarm> alarms) : StoreOutcome(revision)
 {
     /// <summary>The alarm that was raised or cleared; empty if there was none to clear.</summary>
     public IReadOnlyList<Alarm> Alarms { get; } = alarms;

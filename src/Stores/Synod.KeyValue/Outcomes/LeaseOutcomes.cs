@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Outcomes;
 
 /// <summary>A lease was granted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseGrantOutcome(long revision, long id, long ttlSeconds) : StoreOutcome(revision)
+internal sealed class LeaseGrantOutcome(long revision, long id, long ttlSeconds) : StoreOutcome(revision)
 {
     /// <summary>The id of the lease.</summary>
     public long Id { get; } = id;
@@ -12,12 +11,10 @@ public sealed class LeaseGrantOutcome(long revision, long id, long ttlSeconds) :
 }
 
 /// <summary>A lease was revoked and its keys were deleted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseRevokeOutcome(long revision) : StoreOutcome(revision);
+internal sealed class LeaseRevokeOutcome(long revision) : StoreOutcome(revision);
 
 /// <summary>A leader's command about the time of leases was executed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LeaseUpkeepOutcome(long revision, int ended) : StoreOutcome(revision)
+internal sealed class LeaseUpkeepOutcome(long revision, int ended) : StoreOutcome(revision)
 {
     /// <summary>The number of leases that ended.</summary>
     public int Ended { get; } = ended;

@@ -5,8 +5,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Outcomes;
 
 /// <summary>The result of a command. It contains only copies, so it can be kept.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class StoreOutcome(long revision) : Outcome
+internal abstract class StoreOutcome(long revision) : Outcome
 {
     /// <summary>The store's revision right after the command, or right after this operation of a transaction.</summary>
     public long Revision { get; } = revision;
@@ -32,8 +31,7 @@ public abstract class StoreOutcome(long revision) : Outcome
 }
 
 /// <summary>The command was refused and changed nothing, or its answer was too large.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ErrorOutcome(long revision, StoreError error) : StoreOutcome(revision)
+internal sealed class ErrorOutcome(long revision, StoreError error) : StoreOutcome(revision)
 {
     /// <summary>The reason.</summary>
     public StoreError Error { get; } = error;
@@ -49,8 +47,7 @@ public sealed class ErrorOutcome(long revision, StoreError error) : StoreOutcome
 internal sealed record OutcomeVersions(uint[] Numbers, bool WithoutValues);
 
 /// <summary>A put was executed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PutOutcome(long revision, StoredKeyValue? previous) : StoreOutcome(revision)
+internal sealed class PutOutcome(long revision, StoredKeyValue? previous) : StoreOutcome(revision)
 {
     // One field for the copy or a Large, because every put allocates an outcome.
     private readonly object? _previous = previous;
@@ -70,8 +67,7 @@ public sealed class PutOutcome(long revision, StoredKeyValue? previous) : StoreO
 }
 
 /// <summary>A deletion was executed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DeleteOutcome(long revision, long deleted, IReadOnlyList<StoredKeyValue> previous)
+internal sealed class DeleteOutcome(long revision, long deleted, IReadOnlyList<StoredKeyValue> previous)
     : StoreOutcome(revision)
 {
     /// <summary>The number of deleted keys.</summary>
@@ -86,8 +82,7 @@ public sealed class DeleteOutcome(long revision, long deleted, IReadOnlyList<Sto
 }
 
 /// <summary>A range read within a transaction was executed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RangeOutcome(long revision, IReadOnlyList<StoredKeyValue> keyValues, long count, bool more)
+internal sealed class RangeOutcome(long revision, IReadOnlyList<StoredKeyValue> keyValues, long count, bool more)
     : StoreOutcome(revision)
 {
     /// <summary>The keys found.</summary>
@@ -105,8 +100,7 @@ public sealed class RangeOutcome(long revision, IReadOnlyList<StoredKeyValue> ke
 }
 
 /// <summary>A transaction was executed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TxnOutcome(long revision, bool succeeded, IReadOnlyList<StoreOutcome> responses)
+internal sealed class TxnOutcome(long revision, bool succeeded, IReadOnlyList<StoreOutcome> responses)
     : StoreOutcome(revision)
 {
     /// <summary>Whether all comparisons held. Then the success list was executed, otherwise the failure list.</summary>
@@ -117,9 +111,7 @@ public sealed class TxnOutcome(long revision, bool succeeded, IReadOnlyList<Stor
 }
 
 /// <summary>A compaction was executed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CompactOutcome(long revision) : StoreOutcome(revision);
+internal sealed class CompactOutcome(long revision) : StoreOutcome(revision);
 
 /// <summary>Users or roles were changed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AccessOutcome(long revision) : StoreOutcome(revision);
+internal sealed class AccessOutcome(long revision) : StoreOutcome(revision);

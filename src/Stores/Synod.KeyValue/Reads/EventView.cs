@@ -6,8 +6,7 @@ namespace Synod.KeyValue.Reads;
 /// One change of one key, as watchers see it. A deletion has only a key and a mod revision. The spans are in the
 /// store's memory and are valid until the call returns.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct EventView
+internal readonly ref struct EventView
 {
     private readonly KeySpace _space;
     private readonly uint _previous;
@@ -47,8 +46,7 @@ public readonly ref struct EventView
 }
 
 /// <summary>Receives events in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IEventSink
+internal interface IEventSink
 {
     /// <summary>Receives the next event.</summary>
     void Take(in EventView e);
@@ -58,5 +56,4 @@ public interface IEventSink
 /// A position in the event history. It counts the events since the store was created, so it never changes its meaning.
 /// </summary>
 /// <param name="Number">The number of events before the position.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EventPosition(long Number);
+internal readonly record struct EventPosition(long Number);

@@ -10,8 +10,7 @@ namespace Synod.KeyValue.Reads;
 /// parts, so that other requests can run in between.
 /// </summary>
 /// <param name="revision">The last revision to include; 0 for the current one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HistoryHash(long revision)
+internal sealed class HistoryHash(long revision)
 {
     /// <summary>A long value counts as several versions, because it may come from the disk.</summary>
     private const int BytesPerVersion = 512;

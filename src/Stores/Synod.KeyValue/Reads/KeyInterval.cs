@@ -6,8 +6,7 @@ namespace Synod.KeyValue.Reads;
 /// </summary>
 /// <param name="key">The first key.</param>
 /// <param name="rangeEnd">The range end.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct KeyInterval(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+internal readonly ref struct KeyInterval(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
 {
     /// <summary>The first key.</summary>
     public ReadOnlySpan<byte> Key { get; } = key;

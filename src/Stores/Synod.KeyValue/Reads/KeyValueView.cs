@@ -1,14 +1,14 @@
 using Synod.Contracts;
 using Synod.KeyValue.Values;
 using Synod.KeyValue.Versions;
+using Synod.Paxos;
 
 namespace Synod.KeyValue.Reads;
 
 /// <summary>
 /// A view of a key in the store. The spans are in the store's memory and are valid until the call returns.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct KeyValueView
+internal readonly ref struct KeyValueView
 {
     /// <summary>The value, or its place in <see cref="_files"/>.</summary>
     private readonly ReadOnlySpan<byte> _value;
@@ -87,16 +87,14 @@ public readonly ref struct KeyValueView
 /// <summary>
 /// Receives the results of a range read in order. Implement it as a struct, so that no memory is allocated per key.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyValueSink
+internal interface IKeyValueSink
 {
     /// <summary>Receives the next key. The sink must not read the store during the call.</summary>
     void Take(in KeyValueView keyValue);
 }
 
 /// <summary>A copy of a key and its value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoredKeyValue
+internal sealed class StoredKeyValue
 {
     /// <summary>Copies a view.</summary>
     public StoredKeyValue(in KeyValueView view)

@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Reads;
 
 /// <summary>The direction in which results are sorted.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SortOrder : byte
+internal enum SortOrder : byte
 {
     /// <summary>No order was requested. Results are ascending.</summary>
     None = 0,
@@ -15,8 +14,7 @@ public enum SortOrder : byte
 }
 
 /// <summary>The property by which results are sorted. Equal results are in ascending key order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SortTarget : byte
+internal enum SortTarget : byte
 {
     /// <summary>The key.</summary>
     Key = 0,
@@ -35,8 +33,7 @@ public enum SortTarget : byte
 }
 
 /// <summary>A read of an interval of keys.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct RangeQuery
+internal readonly ref struct RangeQuery
 {
     /// <summary>The first key.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
@@ -94,5 +91,4 @@ public readonly ref struct RangeQuery
 /// The number of keys in the interval at the revision of the read, regardless of limit and filters.
 /// </param>
 /// <param name="More">Whether the limit omitted keys that passed the filters.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RangeResult(StoreError Error, long Revision, long Count, bool More);
+internal readonly record struct RangeResult(StoreError Error, long Revision, long Count, bool More);

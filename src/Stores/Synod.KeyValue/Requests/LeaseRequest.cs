@@ -9,8 +9,7 @@ namespace Synod.KeyValue.Requests;
 /// </summary>
 /// <param name="ids">The ids of the leases, at most <see cref="IdsMax"/>.</param>
 /// <param name="renews">Whether to renew them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class LeaseRequest(IReadOnlyList<long> ids, bool renews)
+internal abstract class LeaseRequest(IReadOnlyList<long> ids, bool renews)
     : LeaderQuery(LeaseMessages.WriteQuestion(ids, renews))
 {
     /// <summary>The most leases in one request.</summary>

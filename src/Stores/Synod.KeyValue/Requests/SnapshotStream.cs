@@ -8,8 +8,7 @@ namespace Synod.KeyValue.Requests;
 /// request. Then the apply actor provides slices between commands, as long as the reader accepts them. The request ends
 /// with the last <see cref="Take"/>, or with <see cref="NodeRequest.Fail"/>. It needs the role root.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class SnapshotStream() : ReadRequest(linearizable: false)
+internal abstract class SnapshotStream() : ReadRequest(linearizable: false)
 {
     /// <summary>The readers of the node. The node sets this property when it accepts the request.</summary>
     internal SnapshotReaders? Readers { get; set; }

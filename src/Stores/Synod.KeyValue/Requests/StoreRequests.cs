@@ -7,8 +7,7 @@ namespace Synod.KeyValue.Requests;
 
 /// <summary>A command for the key-value store.</summary>
 /// <param name="command">The bytes of the command. They must not change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandRequest(command)
+internal abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandRequest(command)
 {
     /// <summary>Whether the request reads a <see cref="Outcomes.DeferredRange"/> of its outcome.</summary>
     internal virtual bool ReadsDeferredRanges => false;
@@ -42,8 +41,7 @@ public abstract class WriteRequest(ReadOnlyMemory<byte> command) : CommandReques
 /// Whether the read must see every write that was acknowledged before it started. Otherwise it sees the current state
 /// of this node.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable)
+internal abstract class ReadRequest(bool linearizable) : QueryRequest(linearizable)
 {
     /// <summary>Lets a long read pause. The node sets it when it accepts the request.</summary>
     internal ReadSlices? Pauses { get; set; }

@@ -5,8 +5,7 @@ using Synod.KeyValue.Watches;
 namespace Synod.KeyValue.Requests;
 
 /// <summary>Adds, removes or queries watchers. It runs on the apply actor between two batches of commands.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class WatchHubRequest() : QueryRequest(linearizable: false)
+internal abstract class WatchHubRequest() : QueryRequest(linearizable: false)
 {
     /// <summary>The watch hub. The node sets this property when it accepts the request.</summary>
     internal WatchHub? Hub { get; set; }

@@ -15,8 +15,7 @@ namespace Synod.KeyValue.Snapshots;
 /// versions in short runs, and <see cref="MoveNext"/> merges the runs. This takes four bytes for each of these
 /// versions.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RevisionCursor
+internal sealed class RevisionCursor
 {
     private const int VersionsPerRun = StoreCursor.VisitsPerSlice;
 

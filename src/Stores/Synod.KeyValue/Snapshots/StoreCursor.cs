@@ -45,8 +45,7 @@ internal enum StoreSlice : byte
 /// The state consists of the alarms, the leases, the keys just below the compacted revision and all events from there
 /// on. Key versions, create revisions and previous versions follow from these.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreCursor : ISnapshotCursor
+internal sealed class StoreCursor : ISnapshotCursor
 {
     /// <summary>The most versions that the cursor looks at for one slice, whether it writes them or not.</summary>
     public const int VisitsPerSlice = 8192;

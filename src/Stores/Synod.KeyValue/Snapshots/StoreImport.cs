@@ -14,8 +14,7 @@ namespace Synod.KeyValue.Snapshots;
 /// revisions. Only the newest version of each key is kept, because everything below the last revision counts as
 /// compacted.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreImport
+internal sealed class StoreImport
 {
     /// <summary>The most bytes of a key or a value in a store.</summary>
     public const int ValueBytesMax = SlabRef.LengthMax;

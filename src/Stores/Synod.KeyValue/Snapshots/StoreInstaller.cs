@@ -20,8 +20,7 @@ namespace Synod.KeyValue.Snapshots;
 /// <param name="isFirstFormat">
 /// Whether the slices have the first format. Its leases have deadlines on the clock of <see cref="FirstFormatLeases"/>.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilder, IFiledBuilder, IValueFileUser
+internal sealed class StoreInstaller(bool isFirstFormat = false) : ISnapshotBuilder, IFiledBuilder, IValueFileUser
 {
     private KeySpace _space = null!; // Created by the first slice, so that refused bytes cost no memory.
     private StoreSlice _last;

@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Values;
 
 /// <summary>When values move from memory to files. Members can differ in all of it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ValueOptions
+internal sealed record ValueOptions
 {
     /// <summary>Shorter values always stay in memory.</summary>
     public int ValueBytesMin { get; init; } = 512;

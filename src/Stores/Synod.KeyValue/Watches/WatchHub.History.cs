@@ -6,7 +6,7 @@ namespace Synod.KeyValue.Watches;
 /// <summary>
 /// Events from the history, for watchers that are behind. The watchers take turns, and each gets a limited share.
 /// </summary>
-public sealed partial class WatchHub
+internal sealed partial class WatchHub
 {
     /// <summary>A search can be in vain, so a watcher gets one step of it for so many events of the history.</summary>
     private const int EventsPerSearchStep = 8;

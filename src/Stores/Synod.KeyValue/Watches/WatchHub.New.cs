@@ -4,7 +4,7 @@ using Synod.KeyValue.Reads;
 namespace Synod.KeyValue.Watches;
 
 /// <summary>New events, for watchers that are up to date.</summary>
-public sealed partial class WatchHub
+internal sealed partial class WatchHub
 {
     /// <summary>A turn ends at the first revision above this work. A step gives one event to one watcher.</summary>
     internal const int StepsPerTurnMax = 125_000;

@@ -14,8 +14,7 @@ namespace Synod.KeyValue.Watches;
 /// states at an exact revision, so no event is missed or repeated. A watcher that accepts no more events falls behind,
 /// and its events stay in the store. Memory is therefore limited by what watchers accept.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class WatchHub
+internal sealed partial class WatchHub
 {
     private readonly WatcherIndex _upToDate = new();
     private readonly Queue<Watcher> _behind = new();

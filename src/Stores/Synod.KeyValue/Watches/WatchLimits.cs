@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Watches;
 
 /// <summary>The limits of the watch hub.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchLimits
+internal sealed record WatchLimits
 {
     /// <summary>The most watchers of a node.</summary>
     public int WatchersMax { get; init; } = 100_000;

@@ -1,8 +1,7 @@
 namespace Synod.KeyValue.Watches;
 
 /// <summary>The keys of a watch: a single key, an interval, or all keys from the first one on.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct WatchRange
+internal readonly struct WatchRange
 {
     private readonly ReadOnlyMemory<byte> _end;
 

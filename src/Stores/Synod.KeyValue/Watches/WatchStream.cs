@@ -6,8 +6,7 @@ namespace Synod.KeyValue.Watches;
 /// A client's stream of watchers. An API derives its own class. The apply actor makes all calls, so they must be short
 /// and must not block or throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class WatchStream
+internal abstract class WatchStream
 {
     private readonly List<Watcher> _watchers = [];
 

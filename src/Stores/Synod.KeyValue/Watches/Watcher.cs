@@ -5,8 +5,7 @@ using Synod.Paxos;
 namespace Synod.KeyValue.Watches;
 
 /// <summary>Why the hub ended a watcher.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WatchEnding
+internal enum WatchEnding
 {
     /// <summary>The next events of the watcher were compacted.</summary>
     Compacted,
@@ -39,8 +38,7 @@ public enum WatchEnding
 /// <param name="range">The keys to watch. It must not be empty.</param>
 /// <param name="startRevision">The first revision to watch; 0 for the next one.</param>
 /// <param name="wantsProgress">Whether to send progress reports from time to time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Watcher(WatchStream stream, WatchRange range, long startRevision, bool wantsProgress)
+internal abstract class Watcher(WatchStream stream, WatchRange range, long startRevision, bool wantsProgress)
 {
     /// <summary>The stream of the watcher.</summary>
     public WatchStream Stream { get; } = stream;

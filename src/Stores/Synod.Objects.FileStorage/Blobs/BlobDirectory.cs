@@ -6,8 +6,7 @@ namespace Synod.Objects.FileStorage.Blobs;
 /// A directory with the blobs of a database. ZODB has two layouts: <c>bushy</c> has a directory for each byte of an
 /// object's number, and the older <c>lawn</c> has one for each object.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlobDirectory
+internal sealed class BlobDirectory
 {
     private const string MarkerName = ".layout";
     private const string Bushy = "bushy";

@@ -7,8 +7,7 @@ namespace Synod.Objects.Packing;
 /// reference. The target is not known, because each client chooses the names of its databases.
 /// </summary>
 /// <param name="open">Returns the pickles of a record; null if records are pickles.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ForeignReferences(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
+internal sealed class ForeignReferences(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
 {
     private readonly PickleReferences _references = new();
 

@@ -11,8 +11,7 @@ namespace Synod.Objects.Packing;
 /// </summary>
 /// <param name="map">The database.</param>
 /// <param name="open">Returns the pickles of a record; null if records are pickles.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GarbageMarks(IMapReader map, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
+internal sealed class GarbageMarks(IMapReader map, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
 {
     private readonly ObjectTables _tables = new(map);
     private readonly PickleReferences _references = new();

@@ -10,8 +10,7 @@ namespace Synod.Objects.Packing;
 /// <param name="map">The frozen state.</param>
 /// <param name="upTo">The time up to which the database is packed. Later objects are never garbage.</param>
 /// <param name="open">Returns the pickles of a record that clients have compressed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GarbageScan(IMapReader map, ulong upTo, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
+internal sealed class GarbageScan(IMapReader map, ulong upTo, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? open = null)
 {
     private readonly ObjectTables _tables = new(map);
     private readonly OidSet _reachable = new();

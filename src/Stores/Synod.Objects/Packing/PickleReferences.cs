@@ -6,8 +6,7 @@ namespace Synod.Objects.Packing;
 /// Finds the objects to which a record of ZODB refers. A record consists of two pickles. The scanner follows the stack of
 /// the pickle machine, but it creates no objects and loads no classes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PickleReferences
+internal sealed class PickleReferences
 {
     private const int OidBytes = 8;
 

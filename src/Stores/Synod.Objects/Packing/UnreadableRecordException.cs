@@ -6,6 +6,5 @@ namespace Synod.Objects.Packing;
 /// </summary>
 /// <param name="oid">The object.</param>
 /// <param name="tid">The transaction that has written the record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class UnreadableRecordException(ulong oid, ulong tid) : Exception(
+internal sealed class UnreadableRecordException(ulong oid, ulong tid) : Exception(
     $"The record of object 0x{oid:x} in transaction 0x{tid:x} cannot be read. No objects were removed, because it may refer to them.");

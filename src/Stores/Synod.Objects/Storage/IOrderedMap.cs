@@ -3,12 +3,10 @@ namespace Synod.Objects.Storage;
 /// <summary>An entry of a map.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MapEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
+internal readonly record struct MapEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
 /// <summary>Reads a map whose keys are ordered by their bytes. The returned memory never changes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMapReader : IDisposable
+internal interface IMapReader : IDisposable
 {
     /// <summary>Finds the value of a key.</summary>
     bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value);
@@ -37,8 +35,7 @@ public interface IMapReader : IDisposable
 /// The storage of an object database. One thread writes. After a crash it has all changes up to some call of
 /// <see cref="Write"/>, and none after it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOrderedMap : IMapReader
+internal interface IOrderedMap : IMapReader
 {
     /// <summary>
     /// Whether the entries survive a crash of the process. What was found when the map was opened is durable.
@@ -74,8 +71,7 @@ public interface IOrderedMap : IMapReader
 }
 
 /// <summary>Changes that are made together. A later change of a key replaces an earlier one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MapChanges
+internal sealed class MapChanges
 {
     private readonly List<MapChange> _changes = [];
 
@@ -99,5 +95,4 @@ public sealed class MapChanges
 /// <param name="Key">The key, or the prefix of several.</param>
 /// <param name="Value">The new value; null removes the key.</param>
 /// <param name="IsPrefix">Whether all keys with this prefix are removed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MapChange(byte[] Key, ReadOnlyMemory<byte>? Value, bool IsPrefix);
+internal readonly record struct MapChange(byte[] Key, ReadOnlyMemory<byte>? Value, bool IsPrefix);

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace Synod.Objects.Storage;
 
 /// <summary>A map in memory, for small databases, tests and the simulator.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryMap : IOrderedMap
+internal sealed class MemoryMap : IOrderedMap
 {
     private volatile ImmutableSortedSet<MapEntry> _entries = ImmutableSortedSet.Create<MapEntry>(KeyOrder.Instance);
 

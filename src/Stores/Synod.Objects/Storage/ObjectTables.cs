@@ -4,8 +4,7 @@ namespace Synod.Objects.Storage;
 
 /// <summary>The typed content of the map: revisions, transactions and blobs.</summary>
 /// <param name="map">The map, or a frozen view of it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct ObjectTables(IMapReader map)
+internal readonly struct ObjectTables(IMapReader map)
 {
     /// <summary>Limits the work of <see cref="WrittenSince"/>.</summary>
     private const int WritesPerObjectMax = 5;

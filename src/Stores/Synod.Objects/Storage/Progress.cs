@@ -12,8 +12,7 @@ namespace Synod.Objects.Storage;
 /// <param name="Bytes">The bytes of all revisions that were written.</param>
 /// <param name="PackedUpTo">Revisions that were replaced up to this time may be missing.</param>
 /// <param name="Places">How many transactions got a place among those that wait.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Progress(
+internal sealed record Progress(
     Slot Slot, ulong EffectSum, ulong LastTid, ulong LastOid, long Objects, long Bytes, ulong PackedUpTo, ulong Places)
 {
     private const ulong Prime = 0x100000001B3;

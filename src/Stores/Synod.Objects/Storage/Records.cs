@@ -12,16 +12,14 @@ internal readonly record struct BlobPlace(TransactionKey Upload, uint Number, ui
 /// <param name="Tid">The transaction that has written it; 0 if there is no revision.</param>
 /// <param name="Data">The content; null if the object was deleted, or its creation was undone.</param>
 /// <param name="DataTid">The transaction whose content an undo has used again, or 0.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Revision(ulong Tid, ReadOnlyMemory<byte>? Data, ulong DataTid);
+internal readonly record struct Revision(ulong Tid, ReadOnlyMemory<byte>? Data, ulong DataTid);
 
 /// <summary>What a client says about a transaction. The database only stores it.</summary>
 /// <param name="Status">A character, usually a space.</param>
 /// <param name="User">The name of a user.</param>
 /// <param name="Description">A text.</param>
 /// <param name="Extension">Further data in the format of the client.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransactionInfo(
+internal sealed record TransactionInfo(
     byte Status, ReadOnlyMemory<byte> User, ReadOnlyMemory<byte> Description, ReadOnlyMemory<byte> Extension)
 {
     /// <summary>Nothing.</summary>
@@ -49,5 +47,4 @@ public sealed record TransactionInfo(
 /// <param name="Tid">Its number.</param>
 /// <param name="Info">What the client has said about it.</param>
 /// <param name="Oids">The objects that it has written, in ascending order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommittedTransaction(ulong Tid, TransactionInfo Info, IReadOnlyList<ulong> Oids);
+internal sealed record CommittedTransaction(ulong Tid, TransactionInfo Info, IReadOnlyList<ulong> Oids);

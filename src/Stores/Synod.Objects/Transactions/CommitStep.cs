@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Objects.Storage;
+using Synod.Paxos;
 
 namespace Synod.Objects.Transactions;
 

@@ -5,8 +5,7 @@ using Synod.Objects.Storage;
 namespace Synod.Objects.Transactions;
 
 /// <summary>The state of a transaction that is not committed. The numbers are stored.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OpenState : byte
+internal enum OpenState : byte
 {
     /// <summary>It collects operations and holds no locks.</summary>
     Collecting = 0,

@@ -1,41 +1,35 @@
 namespace Synod.Objects.Transactions;
 
 /// <summary>The result of a vote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record VoteResult;
+internal abstract record VoteResult;
 
 /// <summary>The transaction can be committed. Nothing can prevent it but the end of the transaction.</summary>
 /// <param name="Changed">Objects whose content is not what the client has sent, because of an undo.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VoteGranted(IReadOnlyList<ulong> Changed) : VoteResult;
+internal sealed record VoteGranted(IReadOnlyList<ulong> Changed) : VoteResult;
 
 /// <summary>
 /// Other transactions have written some of the objects. The client can merge the contents, store them again and vote
 /// again. The objects stay locked for it for a short time.
 /// </summary>
 /// <param name="Conflicts">The objects.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VoteConflicts(IReadOnlyList<StoreConflict> Conflicts) : VoteResult;
+internal sealed record VoteConflicts(IReadOnlyList<StoreConflict> Conflicts) : VoteResult;
 
 /// <summary>The transaction cannot be committed, and has ended.</summary>
 /// <param name="Reason">The reason.</param>
 /// <param name="Oid">The object that is the reason.</param>
 /// <param name="Newest">Its newest revision.</param>
 /// <param name="Seen">The revision that the client has seen.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VoteRefused(VoteRefusal Reason, ulong Oid, ulong Newest, ulong Seen) : VoteResult;
+internal sealed record VoteRefused(VoteRefusal Reason, ulong Oid, ulong Newest, ulong Seen) : VoteResult;
 
 /// <summary>An object that another transaction has written.</summary>
 /// <param name="Oid">The object.</param>
 /// <param name="Newest">Its newest revision.</param>
 /// <param name="Seen">The revision that the client has seen.</param>
 /// <param name="Data">The content that the client wants to store.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoreConflict(ulong Oid, ulong Newest, ulong Seen, ReadOnlyMemory<byte> Data);
+internal readonly record struct StoreConflict(ulong Oid, ulong Newest, ulong Seen, ReadOnlyMemory<byte> Data);
 
 /// <summary>Why a vote was refused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum VoteRefusal : byte
+internal enum VoteRefusal : byte
 {
     /// <summary>The transaction is not known, or some of its operations were lost.</summary>
     Unknown,

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Functional;
 using Synod.Paxos.Registers;

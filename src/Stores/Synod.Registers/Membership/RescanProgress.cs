@@ -8,5 +8,4 @@ namespace Synod.Registers.Membership;
 /// </param>
 /// <param name="Examined">The registers that this node has examined. Usually one node examines all of them.</param>
 /// <param name="Rewritten">Those that it had to write, because no quorum of the new members had them yet.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RescanProgress(ulong Configuration, bool IsComplete, long Examined, long Rewritten);
+internal readonly record struct RescanProgress(ulong Configuration, bool IsComplete, long Examined, long Rewritten);

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Registers.Changes;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;

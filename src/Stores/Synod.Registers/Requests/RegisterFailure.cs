@@ -1,8 +1,7 @@
 namespace Synod.Registers.Requests;
 
 /// <summary>Why a request has no result. Each value says whether the change may have happened.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RegisterFailure
+internal enum RegisterFailure
 {
     /// <summary>Not done: a queue of this node is full.</summary>
     TooManyRequests,

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Copies;
 using Synod.Registers.Transactions;
@@ -9,8 +8,7 @@ namespace Synod.Registers.Requests;
 /// One request of a client. Exactly one of its end methods is called, once. An end method runs on a thread of the node,
 /// so it must be short and must not block or throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class RegisterRequest
+internal abstract class RegisterRequest
 {
     /// <summary>Whether a client made the request, so that the limits on clients include it.</summary>
     internal virtual bool IsOfClient => !IsOfTransaction;
@@ -41,8 +39,7 @@ public abstract class RegisterRequest
 /// <param name="key">The key; must not change after this call.</param>
 /// <param name="change">The change, for the node's <see cref="IChangeFunction"/>; must not change after this
 /// call.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> change) : RegisterRequest
+internal abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> change) : RegisterRequest
 {
     /// <summary>The key.</summary>
     public ReadOnlyMemory<byte> Key { get; } = key;
@@ -69,8 +66,7 @@ public abstract class ChangeRequest(ReadOnlyMemory<byte> key, ReadOnlyMemory<byt
 
 /// <summary>Reads one register. The result includes every change that was acknowledged before the read began.</summary>
 /// <param name="key">The key; must not change after this call.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
+internal abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
 {
     /// <summary>The key.</summary>
     public ReadOnlyMemory<byte> Key { get; } = key;
@@ -106,8 +102,7 @@ public abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
 /// <param name="prefix">All keys of the result begin with it.</param>
 /// <param name="from">The first possible key of the result; empty to begin with the first key.</param>
 /// <param name="countMax">The most keys of the result.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ScanRequest(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax)
+internal abstract class ScanRequest(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax)
     : RegisterRequest
 {
     /// <summary>All keys of the result begin with it.</summary>

@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Registers.Requests;
 
 /// <summary>What a <see cref="TraceRequest"/> asks of the members. The numbers are part of the wire format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TraceStep : byte
+internal enum TraceStep : byte
 {
     /// <summary>They report registers.</summary>
     Report = 0,
@@ -21,8 +20,7 @@ public enum TraceStep : byte
 /// transactions if it begins after the first request, reads every reported register again, and ends with an empty
 /// report. See docs/internals/algorithms/transactions-over-registers.md. A trace has one request at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransactionTrace
+internal sealed class TransactionTrace
 {
     /// <summary>
     /// Whether reports can be incomplete: the members have changed, or no quorum of them has kept the trace from its
@@ -44,8 +42,7 @@ public sealed class TransactionTrace
 /// <summary>One step of a <see cref="TransactionTrace"/>.</summary>
 /// <param name="trace">The trace.</param>
 /// <param name="step">The step.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class TraceRequest(TransactionTrace trace, TraceStep step) : RegisterRequest
+internal abstract class TraceRequest(TransactionTrace trace, TraceStep step) : RegisterRequest
 {
     internal TransactionTrace Trace => trace;
 

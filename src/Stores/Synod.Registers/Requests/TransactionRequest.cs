@@ -4,8 +4,7 @@ namespace Synod.Registers.Requests;
 /// Uses several registers at one moment. Either all its writes happen or none, and no other request sees a part of
 /// them. Submit it only while <see cref="IRegisterNode.AllowsTransactions"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class TransactionRequest : RegisterRequest
+internal abstract class TransactionRequest : RegisterRequest
 {
     private protected TransactionRequest(IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {
@@ -53,8 +52,7 @@ public abstract class TransactionRequest : RegisterRequest
 /// </summary>
 /// <param name="keys">See <see cref="TransactionRequest.Keys"/>.</param>
 /// <param name="changes">One change for each key; they must not change after this call.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ChangesRequest(
+internal abstract class ChangesRequest(
     IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> changes) : TransactionRequest(keys)
 {
     /// <summary>The changes, in the order of the keys.</summary>
@@ -84,8 +82,7 @@ public abstract class ChangesRequest(
 
 /// <summary>Computes the next states of several registers from all their present states.</summary>
 /// <param name="keys">See <see cref="TransactionRequest.Keys"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class ComputeRequest(IReadOnlyList<ReadOnlyMemory<byte>> keys) : TransactionRequest(keys)
+internal abstract class ComputeRequest(IReadOnlyList<ReadOnlyMemory<byte>> keys) : TransactionRequest(keys)
 {
     /// <summary>Whether it never writes. Then it needs no disk, unless its registers change all the time.</summary>
     public virtual bool IsReadOnly => false;

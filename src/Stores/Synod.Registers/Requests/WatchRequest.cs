@@ -6,8 +6,7 @@ namespace Synod.Registers.Requests;
 /// register that was written, deleted and removed would look as if it had always been empty.
 /// </summary>
 /// <param name="key">The key; must not change after this call.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class WatchRequest(ReadOnlyMemory<byte> key) : ReadRequest(key)
+internal abstract class WatchRequest(ReadOnlyMemory<byte> key) : ReadRequest(key)
 {
     private volatile bool _isReleased;
 
@@ -25,8 +24,7 @@ public abstract class WatchRequest(ReadOnlyMemory<byte> key) : ReadRequest(key)
 /// <summary>What a <see cref="WatchRequest"/> has read.</summary>
 /// <param name="Version">The version of the register.</param>
 /// <param name="IsEmpty">Whether it had no content.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WatchedState(ulong Version, bool IsEmpty)
+internal readonly record struct WatchedState(ulong Version, bool IsEmpty)
 {
     /// <summary>Takes the result of the request.</summary>
     public static WatchedState Of(in RegisterView state) => new(state.Version, state.Payload is null);

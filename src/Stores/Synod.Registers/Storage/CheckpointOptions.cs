@@ -3,8 +3,7 @@ using Synod.Paxos;
 namespace Synod.Registers.Storage;
 
 /// <summary>When checkpoints of the registers are taken.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointOptions
+internal sealed record CheckpointOptions
 {
     /// <summary>No checkpoint is taken before the journal has grown by this many bytes since the last one.</summary>
     public long JournalBytesMin { get; init; } = 64 << 20;

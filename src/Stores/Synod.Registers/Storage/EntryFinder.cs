@@ -1,6 +1,6 @@
-using Synod.Contracts;
 using Synod.Contracts.Index;
 using Synod.Contracts.Memory;
+using Synod.Paxos;
 
 namespace Synod.Registers.Storage;
 

@@ -2,6 +2,7 @@ using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Transactions;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 
 namespace Synod.Registers.Storage;
@@ -9,8 +10,7 @@ namespace Synod.Registers.Storage;
 /// <summary>
 /// Writes the journal of the registers of a node that does not run. The memory does not grow with what is added.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegisterFiles
+internal sealed class RegisterFiles
 {
     private static readonly Ballot First = new(1, new NodeId(1), 1);
 

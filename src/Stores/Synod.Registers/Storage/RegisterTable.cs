@@ -11,8 +11,7 @@ namespace Synod.Registers.Storage;
 /// The states of all registers in one acceptor, in the order of the bytes of their keys. Keys and values lie in large
 /// arrays, so that the garbage collector has no object per register. States that are read are copies.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RegisterTable
+internal sealed class RegisterTable
 {
     private const int EntryChunkLog = 12;
 

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Expiry;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 using Synod.Storage.Snapshots;

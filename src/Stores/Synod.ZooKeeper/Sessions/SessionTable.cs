@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Paxos;
 
 namespace Synod.ZooKeeper.Sessions;
 

@@ -1,5 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Paxos;
 using Synod.ZooKeeper.Protocol;
 
 namespace Synod.ZooKeeper.Tree;

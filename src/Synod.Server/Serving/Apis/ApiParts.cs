@@ -1,6 +1,8 @@
 using Synod.Blobs;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Node.Stores.Groups;
+using Synod.Node.Stores.Registers;
 
 namespace Synod.Server.Serving.Apis;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Synod.Api.Redis;
 using Synod.Api.Redis.Changes;
-using Synod.Hosting;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Registers;
 using Synod.Server.Logging;

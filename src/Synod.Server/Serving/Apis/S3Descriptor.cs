@@ -1,7 +1,7 @@
 using Synod.Api.S3;
 using Synod.Blobs;
 using Synod.Blobs.Placement;
-using Synod.Hosting.Stores;
+using Synod.Hosting;
 
 namespace Synod.Server.Serving.Apis;
 

@@ -29,7 +29,7 @@ public sealed class GrpcClient : IDisposable
 
     public HttpClient Http => _http;
 
-    public Task<PutResponse> PutAsync(string key, string value) => CallAsync(
+    internal Task<PutResponse> PutAsync(string key, string value) => CallAsync(
         "/etcdserverpb.KV/Put",
         new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) },
         PutResponse.Parser);

@@ -66,7 +66,7 @@ public sealed class GrpcDuplex(DuplexContent content, HttpResponseMessage respon
     }
 
     /// <summary>Reads the next response of a watch stream.</summary>
-    public async Task<WatchResponse> NextAsync() =>
+    internal async Task<WatchResponse> NextAsync() =>
         await NextAsync(WatchResponse.Parser) ?? throw new InvalidOperationException("The stream has ended.");
 
     /// <summary>The final status. It is available after the last message was read.</summary>

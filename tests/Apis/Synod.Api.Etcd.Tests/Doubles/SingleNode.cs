@@ -19,7 +19,7 @@ namespace Synod.Api.Etcd.Tests;
 /// A test double of a node: a store and a watch hub on one thread, like the apply actor. Every write is chosen
 /// immediately. Tests can request the failures of a cluster.
 /// </summary>
-public sealed class SingleNode : INode, IDisposable
+internal sealed class SingleNode : INode, IDisposable
 {
     private static readonly Ballot Leader = new(3, new NodeId(1), 1);
 

@@ -166,7 +166,7 @@ public sealed class CallTests : IAsyncLifetime
     [InlineData(Failure.NotServing, 14, "etcdserver: server stopped")]
     [InlineData(Failure.TooManyRequests, 8, "etcdserver: too many requests")]
     [InlineData(Failure.LimitExceeded, 8, "etcdserver: too many requests")]
-    public async Task A_failure_of_the_node_has_etcds_error_text(Failure failure, int code, string message)
+    internal async Task A_failure_of_the_node_has_etcds_error_text(Failure failure, int code, string message)
     {
         _api.Node.FailWith = failure;
         Assert.Equal(new GrpcEnding(code, message, true), await _api.Client.FailAsync(

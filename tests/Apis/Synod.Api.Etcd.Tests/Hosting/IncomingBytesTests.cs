@@ -5,7 +5,7 @@ using System.Text;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Tests.Direct;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.Protocol.Etcd.Http2;
 using Synod.Transport.Tests.World;
 

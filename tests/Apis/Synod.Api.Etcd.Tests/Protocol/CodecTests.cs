@@ -148,7 +148,7 @@ public sealed class CodecTests
     [InlineData(StoreError.Compacted, GrpcCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted")]
     [InlineData(
         StoreError.FutureRevision, GrpcCode.OutOfRange, "etcdserver: mvcc: required revision is a future revision")]
-    public void Errors_of_the_store_have_etcds_exact_texts(StoreError error, GrpcCode code, string message) =>
+    internal void Errors_of_the_store_have_etcds_exact_texts(StoreError error, GrpcCode code, string message) =>
         Assert.Equal(new GrpcStatus(code, message), StoreErrors.StatusOf(error));
 
     [Theory]

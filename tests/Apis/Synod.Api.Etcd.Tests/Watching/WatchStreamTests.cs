@@ -18,7 +18,7 @@ public sealed class WatchStreamTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
-    public static WatchRequest CreateOf(string key, string end = "", Action<WatchCreateRequest>? also = null)
+    internal static WatchRequest CreateOf(string key, string end = "", Action<WatchCreateRequest>? also = null)
     {
         var create =
             new WatchCreateRequest { Key = ByteString.CopyFromUtf8(key), RangeEnd = ByteString.CopyFromUtf8(end) };

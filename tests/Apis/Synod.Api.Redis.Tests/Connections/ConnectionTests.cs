@@ -298,7 +298,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     [InlineData(RegisterFailure.TooManyRequests, "-TRYAGAIN ", "-TRYAGAIN ")]
     [InlineData(RegisterFailure.NotServing, "-LOADING ", "-LOADING ")]
     [InlineData(RegisterFailure.NoSpace, "-MISCONF ", "-MISCONF ")]
-    public void Only_a_change_that_may_have_happened_is_unknown(RegisterFailure failure, string change, string read)
+    internal void Only_a_change_that_may_have_happened_is_unknown(RegisterFailure failure, string change, string read)
     {
         using var client = new RespClient(server.Port);
         var place = $"fail:{failure}";

@@ -7,6 +7,7 @@ using Synod.Api.Redis.Tests.Servers;
 using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
+using Synod.Node.Limits;
 
 namespace Synod.Api.Redis.Tests.Connections;
 

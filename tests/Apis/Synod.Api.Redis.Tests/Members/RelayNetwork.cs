@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Hosting.Relay;
 using Synod.Node.Stores.Registers.Relay;
 using Synod.Paxos;
 

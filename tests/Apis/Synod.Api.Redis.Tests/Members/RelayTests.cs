@@ -1,4 +1,3 @@
-using Synod.Hosting.Relay;
 using Synod.Node.Stores.Registers.Relay;
 
 namespace Synod.Api.Redis.Tests.Members;

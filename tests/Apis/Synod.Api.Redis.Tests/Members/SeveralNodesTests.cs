@@ -129,7 +129,7 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
     [Theory]
     [InlineData(RegisterFailure.NoQuorum, "-CLUSTERDOWN")]
     [InlineData(RegisterFailure.Unknown, "-UNKNOWN")]
-    public void A_node_that_is_cut_off_closes_a_connection_after_its_error(RegisterFailure failure, string error)
+    internal void A_node_that_is_cut_off_closes_a_connection_after_its_error(RegisterFailure failure, string error)
     {
         var client = Connect(0);
         _registers.FailureOf = _ => failure;

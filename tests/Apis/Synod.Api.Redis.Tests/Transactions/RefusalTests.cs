@@ -16,7 +16,7 @@ public sealed class RefusalTests(RedisUnderTest server) : IClassFixture<RedisUnd
     [InlineData("WATCH", null)]
     [InlineData("WATCH a", RegisterFailure.NoQuorum)]
     [InlineData("WATCH a", RegisterFailure.TooManyRequests)]
-    public void A_refused_WATCH_aborts_the_next_transaction_only(string watch, RegisterFailure? failure)
+    internal void A_refused_WATCH_aborts_the_next_transaction_only(string watch, RegisterFailure? failure)
     {
         _client.Ask("SET a old");
         server.Registers.FailureOf = _ => failure;

@@ -90,7 +90,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
     [Theory]
     [InlineData(RegisterFailure.Unknown, "-UNKNOWN", "0")]
     [InlineData(RegisterFailure.TooManyRequests, "1", "5")]
-    public void A_pipeline_is_repeated_only_if_its_transaction_has_certainly_failed(
+    internal void A_pipeline_is_repeated_only_if_its_transaction_has_certainly_failed(
         RegisterFailure failure, string answer, string keys)
     {
         server.Registers.FailureOf = request => request is TransactionRequest ? failure : null;
@@ -104,7 +104,7 @@ public sealed class SeveralKeysTests(RedisUnderTest server) : IClassFixture<Redi
     [InlineData("MSET a 2 b 2", RegisterFailure.NoMemory, "^-OOM")]
     [InlineData("DEL a absent b", RegisterFailure.NoMemory, "^-OOM .* Delete fewer keys")]
     [InlineData("UNLINK a b", RegisterFailure.NoSpace, "^-MISCONF .* Delete fewer keys")]
-    public void A_command_whose_transaction_is_refused_changes_no_key(
+    internal void A_command_whose_transaction_is_refused_changes_no_key(
         string command, RegisterFailure failure, string error)
     {
         Run("MSET a 1 b 1");

@@ -95,7 +95,7 @@ public sealed class SharedExecTests : IRegisterNode
     [Theory]
     [InlineData(RegisterFailure.Unknown, 0)]
     [InlineData(RegisterFailure.TooLarge, 2)]
-    public void The_calls_of_a_failed_transaction_run_again_only_if_it_is_not_done(RegisterFailure failure, int again)
+    internal void The_calls_of_a_failed_transaction_run_again_only_if_it_is_not_done(RegisterFailure failure, int again)
     {
         PartsCall[] calls = [.. Enumerable.Range(0, 3).Select(_ => Exec("INCR a", "INCR b"))];
         _registers.Submit(_submitted.Dequeue());

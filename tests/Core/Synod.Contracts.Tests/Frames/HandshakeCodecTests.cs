@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Contracts.Frames;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Tests.Frames;
 

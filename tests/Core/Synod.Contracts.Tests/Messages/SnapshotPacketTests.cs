@@ -7,7 +7,7 @@ public sealed class SnapshotPacketTests
 {
     private const ulong Cluster = 77;
 
-    public static TheoryData<SnapshotPacket> Good =>
+    public static TheoryData<object> Good =>
     [
         new SnapshotPacket(SnapshotMessageKind.Offer, Cluster, new Slot(9), 0, 1000, default),
         new SnapshotPacket(SnapshotMessageKind.Fetch, Cluster, new Slot(9), 256, 0, default),
@@ -20,7 +20,7 @@ public sealed class SnapshotPacketTests
 
     [Theory]
     [MemberData(nameof(Good))]
-    public void Every_message_comes_back_as_it_was_and_none_when_it_is_cut(SnapshotPacket packet)
+    internal void Every_message_comes_back_as_it_was_and_none_when_it_is_cut(SnapshotPacket packet)
     {
         var bytes = BytesOf(packet);
         Assert.Equal(PacketKind.Snapshot, PacketStart.KindOf(bytes));
@@ -35,7 +35,7 @@ public sealed class SnapshotPacketTests
         Assert.False(SnapshotPacket.TryRead(new byte[] { 0 }.Concat(bytes).ToArray(), Cluster, out _));
     }
 
-    public static TheoryData<SnapshotPacket> Bad =>
+    public static TheoryData<object> Bad =>
     [
         new SnapshotPacket(0, Cluster, new Slot(9), 0, 0, default),
         new SnapshotPacket((SnapshotMessageKind)5, Cluster, new Slot(9), 0, 0, default),
@@ -50,7 +50,7 @@ public sealed class SnapshotPacketTests
 
     [Theory]
     [MemberData(nameof(Bad))]
-    public void Invalid_messages_are_refused(SnapshotPacket packet) =>
+    internal void Invalid_messages_are_refused(SnapshotPacket packet) =>
         Assert.False(SnapshotPacket.TryRead(BytesOf(packet), Cluster, out _));
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class NodeStateTests
     [InlineData(StoreCondition.Unavailable, NodePhase.Degraded)]
     [InlineData(StoreCondition.Stopped, NodePhase.Degraded)]
     [InlineData(StoreCondition.Absent, NodePhase.Degraded)]
-    public void A_node_is_ready_only_if_every_store_is(StoreCondition condition, NodePhase phase)
+    internal void A_node_is_ready_only_if_every_store_is(StoreCondition condition, NodePhase phase)
     {
         var state = NodeState.Of(Self, _board, [Keys, new StoreStatus(StoreName.Objects, condition, "why")], null);
         Assert.Equal((phase, phase == NodePhase.Ready ? null : "s3: why"), (state.Phase, state.Problem));

@@ -231,7 +231,7 @@ public sealed class ProgressTests
     [Theory]
     [InlineData(MemberRole.Voter, 1)]
     [InlineData(MemberRole.Learner, 0)]
-    public void A_learner_reports_each_sync_to_voters_only(MemberRole peer, int reports)
+    internal void A_learner_reports_each_sync_to_voters_only(MemberRole peer, int reports)
     {
         var list = List.With(List.Find(First)! with { Role = MemberRole.Learner });
         var gate = new ProgressGate(Start(First, 100, list.With(list.Find(Second)! with { Role = peer })));

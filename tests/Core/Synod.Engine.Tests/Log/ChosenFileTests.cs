@@ -2,6 +2,7 @@ using Synod.Contracts;
 using Synod.Engine.Log;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Disks;
 
 namespace Synod.Engine.Tests;
 

@@ -6,6 +6,7 @@ using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
+using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 using Synod.Storage.Snapshots;

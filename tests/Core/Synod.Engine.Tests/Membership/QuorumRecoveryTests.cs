@@ -17,7 +17,7 @@ public sealed class QuorumRecoveryTests
     [InlineData(MemberRole.Voter, false)]
     [InlineData(MemberRole.Joining, true)]
     [InlineData(MemberRole.Learner, true)]
-    public void Only_a_voter_is_known_to_have_the_old_data(MemberRole role, bool mayBeIncomplete) => Assert.Equal(
+    internal void Only_a_voter_is_known_to_have_the_old_data(MemberRole role, bool mayBeIncomplete) => Assert.Equal(
         mayBeIncomplete, QuorumRecovery.MayBeIncomplete(Stored(Founded.With(Founded.Members[0] with { Role = role }))));
 
     [Fact]

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Synod.Contracts;
 using Synod.Engine.Log;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
@@ -8,6 +7,7 @@ using Synod.KeyValue.Commands;
 using Synod.KeyValue.Reads;
 using Synod.KeyValue.Values;
 using Synod.Paxos;
+using Synod.Storage.Disks;
 using Synod.Storage.Recovery;
 using Synod.Storage.Snapshots;
 using Synod.Storage.Values;

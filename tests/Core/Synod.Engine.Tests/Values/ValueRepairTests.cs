@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Requests;

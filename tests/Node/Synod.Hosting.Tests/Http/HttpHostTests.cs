@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Hosting.Http;
+using Synod.Hosting.Product;
 
 namespace Synod.Hosting.Tests.Http;
 

@@ -2,8 +2,8 @@ using System.Buffers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Contracts;
 using Synod.Engine.Requests;
-using Synod.Hosting.Cluster;
 using Synod.Hosting.Threads;
+using Synod.Node.Settings;
 
 namespace Synod.Hosting.Tests.Threads;
 

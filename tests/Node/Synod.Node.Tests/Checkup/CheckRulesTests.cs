@@ -1,5 +1,5 @@
-using Synod.Hosting;
 using Synod.Node.Checkup;
+using Synod.Node.Strength;
 
 namespace Synod.Node.Tests.Checkup;
 

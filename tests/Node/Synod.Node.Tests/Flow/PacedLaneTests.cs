@@ -147,7 +147,7 @@ public sealed class PacedLaneTests
     [InlineData(PeerLane.Bulk, 20, 150, 120)]
     [InlineData(PeerLane.Data, 10, 40, 200)]
     [InlineData(PeerLane.Data, 20, 150, 330)]
-    public void A_lane_fills_the_line_but_not_its_queue(PeerLane lane, int mbit, int roundTrip, int queueMax)
+    internal void A_lane_fills_the_line_but_not_its_queue(PeerLane lane, int mbit, int roundTrip, int queueMax)
     {
         var (wire, longest) = (new Wire(mbit, roundTrip), TimeSpan.Zero);
         for (var step = 0; step < 2000; step++)

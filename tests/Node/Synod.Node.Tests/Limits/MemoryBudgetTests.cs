@@ -1,7 +1,7 @@
 using Synod.Contracts;
 using Synod.Engine;
-using Synod.Hosting.Limits;
 using Synod.KeyValue;
+using Synod.Node.Limits;
 using Synod.Paxos;
 using Synod.Storage.Journals;
 

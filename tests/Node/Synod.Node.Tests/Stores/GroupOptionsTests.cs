@@ -1,4 +1,5 @@
 using Synod.Hosting;
+using Synod.Node.Stores.Groups;
 
 namespace Synod.Node.Tests.Stores;
 

@@ -18,7 +18,7 @@ public sealed class StrengthRulesTests
     [InlineData(StoreCondition.Stopped, false, 2, "stopped")]
     [InlineData(StoreCondition.Stopped, true, 0, "disk_full")]
     [InlineData(StoreCondition.Absent, false, 0, "absent")]
-    public void A_copy_has_one_cause(StoreCondition condition, bool isDiskFull, long missing, string? cause) =>
+    internal void A_copy_has_one_cause(StoreCondition condition, bool isDiskFull, long missing, string? cause) =>
         Assert.Equal(
             cause, Of(MemberRole.Voter, [new("s3", condition, "", isDiskFull, missing)]).SingleOrDefault()?.Cause);
 
@@ -36,7 +36,7 @@ public sealed class StrengthRulesTests
     [InlineData(MemberRole.Joining, 1)]
     [InlineData(MemberRole.Learner, 0)]
     [InlineData(MemberRole.Leaving, 0)]
-    public void A_member_that_is_down_counts_only_if_it_should_vote(MemberRole role, int count) =>
+    internal void A_member_that_is_down_counts_only_if_it_should_vote(MemberRole role, int count) =>
         Assert.Equal(count, Of(role, null).Count);
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class StrengthRulesTests
             length => Assert.Null(ReportPacket.Read(packet[..length])));
     }
 
-    private static List<Hosting.Weakness> Of(MemberRole role, CopyReport[]? reports, int votersWanted = 0) =>
+    private static List<Weakness> Of(MemberRole role, CopyReport[]? reports, int votersWanted = 0) =>
         StrengthRules.Weaknesses(
             [new MemberEntry(new NodeId(1), 1, "n1", "http://n1:2380", role)], votersWanted, s_stores, _ => reports);
 }

@@ -1,4 +1,4 @@
-using Synod.Client.Leases;
+using Synod.Primitives.Leases;
 
 namespace Synod.Client.Tests.Leases;
 

@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 
 namespace Synod.Registers.Tests.Cluster;

@@ -1,5 +1,4 @@
 using Synod.Blobs.Metadata;
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Simulation.Blobs;
@@ -8,6 +7,7 @@ using Synod.Simulation.Network;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Registers.Clients;
 using Synod.Simulation.Time;
+using Synod.Storage.Disks;
 using Synod.Storage.Recovery;
 
 namespace Synod.Simulation.Registers.Nodes;

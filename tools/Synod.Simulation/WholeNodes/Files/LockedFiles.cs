@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Node.Machines;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Nodes;

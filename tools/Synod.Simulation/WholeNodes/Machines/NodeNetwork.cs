@@ -1,6 +1,6 @@
 using Synod.Contracts;
-using Synod.Hosting;
 using Synod.Node.Machines;
+using Synod.Node.Settings;
 using Synod.Paxos;
 using Synod.Simulation.Network;
 using Synod.Storage.Identity;

@@ -1,9 +1,9 @@
-using Synod.Contracts;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Machines;
 using Synod.Paxos;
 using Synod.Simulation.WholeNodes.Files;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.WholeNodes.Machines;
 

@@ -1,5 +1,4 @@
 using Synod.Blobs;
-using Synod.Contracts;
 using Synod.Node.Machines;
 using Synod.Paxos;
 using Synod.Registers;

@@ -1,9 +1,9 @@
-using Synod.Contracts;
 using Synod.Node.Machines;
 using Synod.Paxos;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
+using Synod.Storage.Disks;
 
 namespace Synod.Simulation.WholeNodes.Machines;
 

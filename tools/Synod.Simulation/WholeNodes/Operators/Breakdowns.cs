@@ -1,10 +1,10 @@
-using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Registers;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Files;
+using Synod.Storage.Disks;
 using Synod.Storage.Format;
 
 namespace Synod.Simulation.WholeNodes.Operators;

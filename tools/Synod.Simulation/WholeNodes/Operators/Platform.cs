@@ -1,7 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
-using Synod.Hosting.Cluster;
-using Synod.Hosting.Discovery;
+using Synod.Node.Settings;
 using Synod.Paxos;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes.Files;

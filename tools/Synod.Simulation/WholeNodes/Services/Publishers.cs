@@ -1,6 +1,6 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Relay;
 using Synod.Node.Stores.Registers;
+using Synod.Node.Stores.Registers.Relay;
 using Synod.Paxos;
 using Synod.Simulation.Time;
 

@@ -1,3 +1,5 @@
+using Synod.Paxos;
+
 namespace Synod.Contracts.Typed;
 
 /// <summary>

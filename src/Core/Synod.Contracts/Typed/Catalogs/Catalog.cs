@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Typed;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Typed;
 

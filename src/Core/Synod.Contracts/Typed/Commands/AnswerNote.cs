@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Synod.Contracts.Messages;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Typed;
 

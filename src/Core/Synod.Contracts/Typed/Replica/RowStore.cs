@@ -1,4 +1,5 @@
 using Synod.Contracts.Messages;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Typed;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Synod.Contracts.Messages;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Typed;
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Synod.Paxos;
 
 namespace Synod.Contracts.Typed;
 

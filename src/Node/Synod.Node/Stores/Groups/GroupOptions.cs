@@ -3,15 +3,16 @@ using Synod.Engine;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Snapshots;
-using Synod.Hosting.Limits;
+using Synod.Hosting;
+using Synod.Node.Limits;
 
-namespace Synod.Hosting;
+namespace Synod.Node.Stores.Groups;
 
 /// <summary>
 /// A state machine that a node replicates in addition to its key-value store. It is a separate group with its own log,
 /// directory and threads. All members of the cluster must have the same groups.
 /// </summary>
-public sealed record GroupOptions
+internal sealed record GroupOptions
 {
     /// <summary>
     /// The number of the group, from 1 to below <see cref="SharedLinks.GroupsMax"/>. The same on every member.

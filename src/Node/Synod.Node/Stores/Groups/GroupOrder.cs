@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
-using Synod.Contracts;
 using Synod.Hosting;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
+using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores.Groups;
 

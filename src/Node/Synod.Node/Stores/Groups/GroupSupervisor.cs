@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
 using Synod.Node.Backup;
 using Synod.Node.Directories;
 using Synod.Node.Logging;

@@ -2,7 +2,6 @@ using System.Globalization;
 using Synod.Contracts;
 using Synod.Engine;
 using Synod.Engine.Lifecycle;
-using Synod.Hosting.Limits;
 using Synod.KeyValue;
 using Synod.Node.Backup;
 using Synod.Node.Cluster;

@@ -2,8 +2,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
-using Synod.Hosting;
-using Synod.Hosting.Relay;
 using Synod.Node.Backup;
 using Synod.Node.Checkup;
 using Synod.Node.Directories;

@@ -1,12 +1,11 @@
 using Synod.Registers;
 
-namespace Synod.Hosting;
+namespace Synod.Node.Stores.Registers;
 
 /// <summary>
 /// A leaderless key-value store that a node has beside its log. All members of the cluster must have the same one.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegisterHostOptions
+internal sealed record RegisterHostOptions
 {
     /// <summary>Interprets the changes of clients; the same on every member.</summary>
     public required IChangeFunction Function { get; init; }

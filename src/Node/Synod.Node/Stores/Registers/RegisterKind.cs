@@ -1,5 +1,4 @@
 using Synod.Engine.Lifecycle;
-using Synod.Hosting;
 using Synod.Node.Backup;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Synod.Hosting.Limits;
 using Synod.Node.Limits;
 using Synod.Registers;
 

@@ -1,5 +1,5 @@
-using Synod.Contracts;
 using Synod.Contracts.Messages;
+using Synod.Paxos;
 using Synod.Registers.Contents;
 using RegisterView = Synod.Registers.RegisterView;
 

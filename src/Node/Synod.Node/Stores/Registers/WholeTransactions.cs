@@ -1,17 +1,16 @@
 using System.Runtime.CompilerServices;
+using Synod.Hosting.Backup;
 using Synod.Node.Backup;
-using Synod.Node.Stores.Registers;
 using Synod.Registers;
 using Synod.Registers.Requests;
 
-namespace Synod.Hosting.Backup;
+namespace Synod.Node.Stores.Registers;
 
 /// <summary>
 /// Names the registers that a backup or export must read again, so that it has no part of a transaction. Its methods
 /// throw a <see cref="BackupException"/> if that cannot be ensured.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WholeTransactions : IDisposable
+internal sealed class WholeTransactions : IDisposable
 {
     /// <summary>With more bytes of keys, they are read again before the end. Most are read only once more.</summary>
     private const int KeyBytesMax = 4 << 20;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Synod.Contracts;
 using Synod.Explorer.Stories;
 using Synod.Paxos.Essential;
+using Synod.Storage.Disks;
 using Synod.Storage.Durable;
 
 namespace Synod.Server.Learning.Stories.Wrong;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
-using Synod.Contracts;
+using Synod.Paxos;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores.Blobs.Files;

@@ -1,13 +1,12 @@
 using Synod.Paxos;
 
-namespace Synod.Hosting.Relay;
+namespace Synod.Node.Stores.Registers.Relay;
 
 /// <summary>
 /// Sends messages to all members, without storing them. A member gets the messages of one sender in their order, and
 /// at most once. Any thread may call it. See docs/decisions/0050.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMemberRelay
+internal interface IMemberRelay
 {
     /// <summary>The members as this node sees them now.</summary>
     RelayView View { get; }
@@ -31,8 +30,7 @@ public interface IMemberRelay
 /// <summary>
 /// Takes the messages of an <see cref="IMemberRelay"/>. The calls do not overlap, and must not block.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRelayReceiver
+internal interface IRelayReceiver
 {
     /// <summary>Takes a message, and returns the answer for its sender. The bytes are valid during the call.</summary>
     ReadOnlyMemory<byte> Receive(ReadOnlyMemory<byte> message);
@@ -48,8 +46,7 @@ public interface IRelayReceiver
 }
 
 /// <summary>The limits of an <see cref="IMemberRelay"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RelayLimits
+internal static class RelayLimits
 {
     /// <summary>The longest message or answer. It has room for a value of 1 MiB and its name.</summary>
     public const int MessageBytesMax = (1 << 20) + (64 << 10);
@@ -62,8 +59,7 @@ public static class RelayLimits
 /// <param name="WasSent">False if no member has got it, because too many messages wait or the node stops.</param>
 /// <param name="HasMajority">Whether a majority of the voters has answered.</param>
 /// <param name="Answers">The answers that came in time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RelayResult(bool WasSent, bool HasMajority, IReadOnlyList<ReadOnlyMemory<byte>> Answers);
+internal sealed record RelayResult(bool WasSent, bool HasMajority, IReadOnlyList<ReadOnlyMemory<byte>> Answers);
 
 /// <summary>A member that answers.</summary>
 /// <param name="Id">Its number.</param>
@@ -71,8 +67,7 @@ public sealed record RelayResult(bool WasSent, bool HasMajority, IReadOnlyList<R
 /// Whether its registers serve, it reaches a majority of the voters, and it does not leave its clients to others.
 /// </param>
 /// <param name="Note">Its text from <see cref="IMemberRelay.Attach"/>; empty without a receiver.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RelayMember(NodeId Id, bool IsServing, string Note);
+internal readonly record struct RelayMember(NodeId Id, bool IsServing, string Note);
 
 /// <summary>The members as one node sees them.</summary>
 /// <param name="Self">This node.</param>
@@ -82,6 +77,5 @@ public readonly record struct RelayMember(NodeId Id, bool IsServing, string Note
 /// Whether a majority of the voters answers. It becomes false before <see cref="IRelayReceiver.Missed"/> is called.
 /// </param>
 /// <param name="HasOlderMember">Always false, because the handshake refuses a version without the relay.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RelayView(
+internal sealed record RelayView(
     NodeId Self, IReadOnlyList<RelayMember> Members, int Voters, bool HasMajority, bool HasOlderMember);

@@ -1,6 +1,5 @@
 using System.Text;
 using Synod.Contracts;
-using Synod.Hosting.Relay;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores.Registers.Relay;

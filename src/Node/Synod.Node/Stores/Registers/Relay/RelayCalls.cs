@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Hosting.Relay;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores.Registers.Relay;

@@ -1,6 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
-using Synod.Hosting.Limits;
+using Synod.Node.Limits;
 using Synod.Paxos;
 
 namespace Synod.Node.Stores.Registers.Relay;

@@ -1,6 +1,5 @@
 using System.Text;
 using Synod.Contracts.Messages;
-using Synod.Hosting.Relay;
 
 namespace Synod.Node.Stores.Registers.Relay;
 

@@ -3,11 +3,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
-namespace Synod.Transport.Tls;
+namespace Synod.Primitives.Tls;
 
 /// <summary>
 /// Parses revocation lists (RFC 5280, §5.1). The signature of a list is not checked, because the file is as trusted as
-/// the file of the authorities. The clients compile this file too.
+/// the file of the authorities.
 /// </summary>
 internal static class RevocationFiles
 {

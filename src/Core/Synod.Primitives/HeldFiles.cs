@@ -1,12 +1,11 @@
 using System.Diagnostics;
 
-namespace Synod.Storage.Disks;
+namespace Synod.Primitives;
 
 /// <summary>
 /// Opens, renames and deletes files that another program may hold for a moment. Virus scanners and indexers open each
 /// new file, and Windows refuses these operations meanwhile. On other systems, each is tried once.
 /// </summary>
-/// <remarks>Projects that do not reference the storage compile this file too.</remarks>
 internal static class HeldFiles
 {
     public const int WindowsSharingViolation = unchecked((int)0x80070020);

@@ -1,4 +1,4 @@
-namespace Synod.Client.Leases;
+namespace Synod.Primitives.Leases;
 
 /// <summary>
 /// The moment from which the servers may count a lease. The monotonic clock stands still while the machine sleeps, and

@@ -1,11 +1,11 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Synod.Transport.Tls;
+namespace Synod.Primitives.Tls;
 
 /// <summary>
 /// Trusts every authority in a file, as etcd does. .NET alone trusts only roots, and a root would also admit the
-/// certificates of all its other intermediate authorities. The client compiles this file too.
+/// certificates of all its other intermediate authorities.
 /// </summary>
 internal static class TrustedAuthorities
 {

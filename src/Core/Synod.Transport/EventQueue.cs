@@ -2,8 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Synod.Contracts;
+using Synod.Transport.Links;
 
-namespace Synod.Transport.Links;
+namespace Synod.Transport;
 
 /// <summary>
 /// The events for the owner. There is one queue for each kind of lane, so that a heartbeat can overtake a snapshot. The

@@ -1,4 +1,4 @@
-namespace Synod.Transport.Links;
+namespace Synod.Transport;
 
 /// <summary>A time without new connections to or from a peer, after this node has refused it.</summary>
 internal sealed class HoldOff(TimeProvider clock, TimeSpan duration)

@@ -2,9 +2,9 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Synod.Transport.Tls;
+namespace Synod.Primitives.Tls;
 
-/// <summary>Joins a certificate and its private key. The clients compile this file too.</summary>
+/// <summary>Joins a certificate and its private key.</summary>
 internal static class OwnCertificate
 {
     private const string Ed25519 = "1.3.101.112";

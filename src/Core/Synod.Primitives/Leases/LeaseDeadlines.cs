@@ -1,4 +1,4 @@
-namespace Synod.Client.Leases;
+namespace Synod.Primitives.Leases;
 
 /// <summary>
 /// Ends the leases that were not renewed in time, on one thread for the whole process. The timers of .NET need the

@@ -1,4 +1,4 @@
-namespace Synod.Transport.Links;
+namespace Synod.Transport;
 
 /// <summary>Allows one log line per interval and counts the suppressed ones.</summary>
 internal sealed class LogRateLimiter(TimeProvider clock, TimeSpan interval)

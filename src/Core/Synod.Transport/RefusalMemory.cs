@@ -1,4 +1,4 @@
-namespace Synod.Transport.Links;
+namespace Synod.Transport;
 
 /// <summary>
 /// Remembers the last refusal between this node and a peer. The same refusal occurs on every lane and at every attempt,

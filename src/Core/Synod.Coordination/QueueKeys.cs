@@ -2,15 +2,13 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-// In the client library, a namespace Synod.KeyValue would hide etcd's message KeyValue.
-#pragma warning disable IDE0130
 namespace Synod.Coordination;
 #pragma warning restore IDE0130
 
 /// <summary>
 /// The keys in the queue of a lock or an election. Each candidate has a key <c>NAME/ENDING</c> with a lease, and the
 /// oldest one owns the name. A client that overlooks the key of another kind of client becomes a second owner. So the
-/// client library and the APIs all compile this file.
+/// client library and the APIs all use this class.
 /// </summary>
 /// <remarks>
 /// The clients and services of etcd wait for every key below the name, also for data. That includes all candidates.

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Synod.Transport.Links;
+namespace Synod.Transport;
 
 /// <summary>Why connections end, as texts for log lines.</summary>
 internal static class CloseReasons

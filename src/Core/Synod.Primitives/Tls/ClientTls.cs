@@ -3,11 +3,10 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Synod.Transport.Tls;
 
-namespace Synod.Client.Etcd;
+namespace Synod.Primitives.Tls;
 
-/// <summary>The files with which a client uses TLS. The client of the object database compiles this file too.</summary>
+/// <summary>The files with which a client uses TLS.</summary>
 internal sealed class ClientTls
 {
     private readonly X509Certificate2Collection? _authorities;
