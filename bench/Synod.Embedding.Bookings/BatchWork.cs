@@ -1,5 +1,6 @@
 using System.Globalization;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Replication;
 
 namespace Synod.Embedding.Bookings;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Replication;
 
 namespace Synod.Embedding.Bookings;
 

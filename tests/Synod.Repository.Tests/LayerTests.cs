@@ -13,6 +13,7 @@ public sealed class LayerTests
         ["Synod.Protocol.Etcd"] = 1,
         ["Synod.Protocol.ZeroMq"] = 1,
         ["Synod.KeyValue"] = 4,
+        ["Synod.TypedState"] = 2,
         ["Synod.Storage"] = 2,
         ["Synod.Transport"] = 2,
         ["Synod.Transport.ZeroMq"] = 3,

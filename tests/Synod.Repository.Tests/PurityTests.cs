@@ -9,7 +9,10 @@ public sealed class PurityTests
     private const string Exception = "src/Stores/Synod.KeyValue/Watches/WatcherIndex.cs: Dictionary<";
 
     private static readonly string[] PureProjects =
-        ["Core/Synod.Paxos", "Core/Synod.Contracts", "Stores/Synod.KeyValue", "Apis/Synod.Protocol.ZeroMq"];
+    [
+        "Core/Synod.Paxos", "Core/Synod.Contracts", "Core/Synod.Coordination", "Core/Synod.Primitives/Json",
+        "Stores/Synod.KeyValue", "Stores/Synod.TypedState", "Apis/Synod.Protocol.ZeroMq",
+    ];
 
     [Fact]
     public void Pure_projects_have_no_forbidden_word()

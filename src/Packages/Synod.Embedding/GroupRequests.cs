@@ -6,6 +6,7 @@ using Synod.Engine;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 using Synod.Typed;
+using Synod.TypedState.Replication;
 
 namespace Synod;
 

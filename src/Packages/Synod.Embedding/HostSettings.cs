@@ -1,10 +1,10 @@
 using Synod.Api.Etcd.Hosting;
-using Synod.Contracts.Typed;
 using Synod.Hosting;
 using Synod.Hosting.Security;
 using Synod.Node.Settings;
 using Synod.Transport.Memory;
 using Synod.Transport.Tls;
+using Synod.TypedState.RequestIds;
 
 namespace Synod;
 

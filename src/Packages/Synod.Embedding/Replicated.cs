@@ -4,6 +4,7 @@ using Synod.Client.Coordination;
 using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Typed;
+using Synod.TypedState.Commands;
 
 namespace Synod;
 
@@ -12,13 +13,13 @@ namespace Synod;
 public sealed class Replicated<T>
     where T : class, IStateMachine
 {
-    private readonly TypedState _typed;
+    private readonly HostedState _typed;
     private readonly GroupRequests _requests;
 
     /// <summary>Null unless <see cref="IfHeld"/> has made this object.</summary>
     private readonly FencedCalls? _fenced;
 
-    internal Replicated(TypedState typed, FencedCalls? fenced = null)
+    internal Replicated(HostedState typed, FencedCalls? fenced = null)
     {
         _typed = typed;
         _requests = typed.Requests;

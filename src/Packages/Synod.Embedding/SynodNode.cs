@@ -39,7 +39,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
         }
         _options = options;
         _loggers = new AdaptedLoggers(loggers ?? NullLoggerFactory.Instance) { TextOf = ApplicationWording.Of };
-        States = new TypedStates(this, _loggers.CreateLogger("Synod.State"));
+        States = new HostedStates(this, _loggers.CreateLogger("Synod.State"));
         _registers = options.CreateRegisters?.Invoke(this);
         Console = new ApplicationConsole(this);
         Client = new SynodClient(new SynodClientOptions
@@ -106,7 +106,7 @@ public sealed class SynodNode : IAsyncDisposable, IDisposable
     internal string? StateMachineProblem => _options.StateMachines.Where(static machine => !machine.IsRemoved)
         .Select(machine => ProblemOf(machine.Name)).FirstOrDefault(static problem => problem is not null);
 
-    internal TypedStates States { get; }
+    internal HostedStates States { get; }
 
     internal ApplicationConsole Console { get; }
 

@@ -7,6 +7,7 @@ using Synod.Leaderless;
 using Synod.Node.Stores.Groups;
 using Synod.Storage.Memory;
 using Synod.Transport.Memory;
+using Synod.TypedState.RequestIds;
 
 namespace Synod;
 

@@ -3,6 +3,7 @@ using Synod.Contracts.Typed;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Typed;
+using Synod.TypedState.Exports;
 
 namespace Synod;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Synod.Client;
-using Synod.Contracts.Typed;
 using Synod.Engine.Requests;
 using Synod.Typed;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Replication;
 
 namespace Synod;
 
@@ -12,7 +13,7 @@ namespace Synod;
 /// their changes as one transaction, and runs them again after a conflict. One transaction is under way at a time.
 /// </summary>
 internal sealed class TypedWriter(
-    TypedState state, Func<byte[], ClientCommandId, Task<(bool Done, Failure? Failure)>> commit, TimeSpan timeout)
+    HostedState state, Func<byte[], ClientCommandId, Task<(bool Done, Failure? Failure)>> commit, TimeSpan timeout)
 {
     private const int WaitingMax = 16_384;
     private const int CommandsPerTransactionMax = 1024;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Replication;
 
 namespace Synod.Embedding.Tests;
 

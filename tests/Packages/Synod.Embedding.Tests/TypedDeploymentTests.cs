@@ -4,6 +4,9 @@ using System.Text.Json.Serialization;
 using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Versions;
 
 namespace Synod.Embedding.Tests;
 

@@ -1,5 +1,5 @@
 using Synod.Client;
-using Synod.Contracts.Typed;
+using Synod.TypedState.Replication;
 
 namespace Synod.Embedding.Tests;
 

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
 
 namespace Synod.Embedding.Tests;
 

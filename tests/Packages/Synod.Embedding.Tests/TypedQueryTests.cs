@@ -5,6 +5,11 @@ using Synod.Contracts;
 using Synod.Contracts.Messages;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Tables;
+using Synod.TypedState.Versions;
 
 namespace Synod.Embedding.Tests;
 

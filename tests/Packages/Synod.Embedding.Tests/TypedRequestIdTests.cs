@@ -1,6 +1,6 @@
 using Synod.Client;
-using Synod.Contracts.Typed;
 using Synod.Hosting;
+using Synod.TypedState.RequestIds;
 
 namespace Synod.Embedding.Tests;
 

@@ -3,6 +3,8 @@ using Synod.Contracts.Messages;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.Simulation.Worlds;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Replication;
 
 namespace Synod.Embedding.Tests;
 

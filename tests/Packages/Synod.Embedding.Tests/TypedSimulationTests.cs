@@ -1,6 +1,12 @@
 using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.Simulation.Worlds;
+using Synod.TypedState.Catalogs;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Tables;
+using Synod.TypedState.Versions;
 using Model = System.Collections.Immutable.ImmutableSortedDictionary<string, Synod.Embedding.Tests.Ticket>;
 
 namespace Synod.Embedding.Tests;

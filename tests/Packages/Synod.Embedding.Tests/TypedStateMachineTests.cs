@@ -1,6 +1,7 @@
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Engine.Requests;
+using Synod.TypedState.Commands;
 
 namespace Synod.Embedding.Tests;
 

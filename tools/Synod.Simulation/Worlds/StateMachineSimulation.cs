@@ -4,6 +4,9 @@ using Synod.Engine.Requests;
 using Synod.Simulation.Faults;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Versions;
 
 namespace Synod.Simulation.Worlds;
 

@@ -1,6 +1,8 @@
 using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.Simulation.Time;
+using Synod.TypedState.Catalogs;
+using Synod.TypedState.Commands;
 
 namespace Synod.Simulator.RequestIds;
 

@@ -1,6 +1,7 @@
 using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.Simulation.Judges;
+using Synod.TypedState.Commands;
 
 namespace Synod.Simulator.RequestIds;
 

@@ -1,9 +1,9 @@
-using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
+using Synod.TypedState.RequestIds;
 
 namespace Synod.Simulator.RequestIds;
 

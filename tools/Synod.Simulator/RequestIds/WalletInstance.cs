@@ -1,10 +1,14 @@
 using Synod.Contracts;
-using Synod.Contracts.Typed;
 using Synod.Engine;
 using Synod.Engine.Requests;
 using Synod.Paxos;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
+using Synod.TypedState.Catalogs;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Replication;
+using Synod.TypedState.RequestIds;
+using Synod.TypedState.Versions;
 
 namespace Synod.Simulator.RequestIds;
 

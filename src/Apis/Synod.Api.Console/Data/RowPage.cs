@@ -2,6 +2,9 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Synod.Contracts.Typed;
 using Synod.Engine;
+using Synod.TypedState.Exports;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
 
 namespace Synod.Api.Console.Data;
 
@@ -43,7 +46,7 @@ internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<Sh
         var tables =
             from each in groups
             let machine = each.Value.State.Machine as ContractState
-            let rows = machine?.Rows ?? Contracts.Typed.Rows.Empty
+            let rows = machine?.Rows ?? TypedState.Replication.Rows.Empty
             from table in rows.Tables
             where new RowKey(table.Key, "").IsOfApplication
             select (State: each.Key, Name: table.Key, Content: table.Value, Machine: machine, Rows: rows);

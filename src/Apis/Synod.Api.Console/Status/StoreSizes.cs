@@ -1,6 +1,7 @@
 using Synod.Contracts.Typed;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;
+using Synod.TypedState.Replication;
 
 namespace Synod.Api.Console.Status;
 

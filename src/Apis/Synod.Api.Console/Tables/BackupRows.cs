@@ -4,6 +4,7 @@ using Synod.Contracts.Typed;
 using Synod.Hosting.Backup;
 using Synod.Node.Backup;
 using Synod.Node.Stores.Logs;
+using Synod.TypedState.Replication;
 
 namespace Synod.Api.Console.Tables;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Replication;
 
 namespace Synod.Api.Console.Tables;
 

@@ -2,6 +2,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Exports;
+using Synod.TypedState.Replication;
 
 namespace Synod.Api.Console.Tables;
 

@@ -1,6 +1,8 @@
 using Synod.Api.Console.Data;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
+using Synod.TypedState.Exports;
+using Synod.TypedState.Replication;
 using static System.FormattableString;
 
 namespace Synod.Api.Console.Tables;

@@ -8,6 +8,7 @@ using Synod.Api.Console.Tables;
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Hosting.Audit;
+using Synod.TypedState.Replication;
 
 namespace Synod.RowAccess;
 

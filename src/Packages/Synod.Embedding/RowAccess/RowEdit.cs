@@ -1,6 +1,10 @@
 using System.Text.Json;
 using Synod.Api.Console.Tables;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Catalogs;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Exports;
+using Synod.TypedState.Replication;
 
 namespace Synod.RowAccess;
 

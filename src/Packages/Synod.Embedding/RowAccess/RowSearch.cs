@@ -3,6 +3,11 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Console.Tables;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Exports;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Json;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Tables;
 
 namespace Synod.RowAccess;
 

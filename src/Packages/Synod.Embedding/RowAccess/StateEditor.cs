@@ -4,11 +4,12 @@ using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Hosting.Audit;
 using Synod.Typed;
+using Synod.TypedState.Commands;
 
 namespace Synod.RowAccess;
 
 /// <summary>Carries out and audits the edits of one typed state. Each row has an outcome of its own.</summary>
-internal sealed class StateEditor(TypedState state)
+internal sealed class StateEditor(HostedState state)
 {
     /// <summary>With the application's writer, its commands would queue behind an import.</summary>
     private readonly TypedWriter _writer = new(state, state.Requests.CommitAsync, state.Requests.Timeout);

@@ -2,6 +2,9 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Synod.Api.Console.Tables;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Exports;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Tables;
 
 namespace Synod.RowAccess;
 

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using Synod.Client;
 using Synod.Client.Coordination;
-using Synod.Contracts.Typed;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Replication;
 
 namespace Synod.Typed;
 
 /// <summary>Lets the calls of a lock's holder pass the <see cref="Fence"/> of a typed state.</summary>
-internal sealed class FencedCalls(TypedState state, Ownership held)
+internal sealed class FencedCalls(HostedState state, Ownership held)
 {
     /// <summary>Runs a command behind the fence. Without one, it only keeps former holders from committing.</summary>
     /// <exception cref="LockLostException">This process no longer has the lock.</exception>

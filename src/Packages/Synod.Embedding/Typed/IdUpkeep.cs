@@ -1,7 +1,9 @@
 using System.Diagnostics;
-using Synod.Contracts.Typed;
 using Synod.Engine.Membership;
 using Synod.Node.Limits;
+using Synod.TypedState.Replication;
+using Synod.TypedState.RequestIds;
+using Synod.TypedState.Versions;
 
 namespace Synod.Typed;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using Synod.Client;
-using Synod.Contracts.Typed;
 using Synod.Hosting;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Versions;
 
 namespace Synod.Typed;
 

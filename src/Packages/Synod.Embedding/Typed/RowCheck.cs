@@ -1,6 +1,10 @@
 using System.Text.Json;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
+using Synod.TypedState.Contract;
+using Synod.TypedState.Json;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Versions;
 
 namespace Synod.Typed;
 

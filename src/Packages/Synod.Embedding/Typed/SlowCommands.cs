@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
-using Synod.Contracts.Typed;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Versions;
 
 namespace Synod.Typed;
 

@@ -3,11 +3,17 @@ using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Hosting;
 using Synod.Node.Limits;
+using Synod.TypedState.Catalogs;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
+using Synod.TypedState.RequestIds;
+using Synod.TypedState.Versions;
 
 namespace Synod.Typed;
 
 /// <summary>Runs the steps of the <see cref="Upkeep"/> when they are due, and knows the health of the state.</summary>
-internal sealed class StateUpkeep(TypedState state, SynodNode node) : IAsyncDisposable
+internal sealed class StateUpkeep(HostedState state, SynodNode node) : IAsyncDisposable
 {
     /// <summary>An index that cannot be built takes at most this part of the time.</summary>
     private const int PausePerFailure = 10;

@@ -1,5 +1,8 @@
 using System.Globalization;
 using Synod.Contracts.Typed;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
 
 namespace Synod.Typed;
 

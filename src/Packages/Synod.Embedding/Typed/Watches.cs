@@ -2,11 +2,13 @@ using System.Runtime.CompilerServices;
 using Synod.Client;
 using Synod.Contracts.Typed;
 using Synod.Engine.Requests;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Tables;
 
 namespace Synod.Typed;
 
 /// <summary>Runs the subscriptions to a state. They follow this replica, so a new leader changes nothing.</summary>
-internal sealed class Watches(TypedState state)
+internal sealed class Watches(HostedState state)
 {
     /// <summary>Null while no subscriber waits.</summary>
     private TaskCompletionSource? _changed;

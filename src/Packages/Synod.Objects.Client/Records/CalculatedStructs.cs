@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Synod.Contracts.Typed;
 using Synod.Objects.Client.Collections;
 using Synod.Objects.Client.Sessions;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Synod.Contracts.Typed;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

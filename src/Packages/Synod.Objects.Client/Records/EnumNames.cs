@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Synod.Contracts.Typed;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Synod.Contracts.Typed;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

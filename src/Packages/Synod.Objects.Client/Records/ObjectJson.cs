@@ -5,8 +5,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Synod.Contracts.Typed;
 using Synod.Objects.Client.Sessions;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

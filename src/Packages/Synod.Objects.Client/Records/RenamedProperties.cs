@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Synod.Contracts.Typed;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

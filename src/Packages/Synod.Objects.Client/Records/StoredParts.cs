@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Synod.Contracts.Typed;
+using Synod.Primitives.Json;
 
 namespace Synod.Objects.Client.Records;
 

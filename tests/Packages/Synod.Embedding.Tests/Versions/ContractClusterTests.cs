@@ -3,6 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Synod.Contracts.Typed;
 using Synod.DependencyInjection;
 using Synod.Simulation.Worlds;
+using Synod.TypedState.Versions;
 
 namespace Synod.Embedding.Tests.Versions;
 

@@ -6,6 +6,10 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
 using Synod.Simulation.WholeNodes;
+using Synod.TypedState.Commands;
+using Synod.TypedState.Indexes;
+using Synod.TypedState.Replication;
+using Synod.TypedState.Versions;
 
 namespace Synod.Simulator.Growth.Suites;
 

@@ -1,7 +1,7 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
-using Synod.Contracts.Typed;
 using Synod.Node.Backup;
+using Synod.TypedState.Replication;
 
 namespace Synod.Node.Stores.Groups;
 
