@@ -11,7 +11,6 @@ using Synod.Api.Zeo.Tests;
 using Synod.Hosting;
 using Synod.KeyValue;
 using Synod.Node.Settings;
-using Synod.Server.CommandLine;
 using Synod.Server.Serving;
 using Synod.Transport.Tests.World;
 

@@ -1,7 +1,6 @@
 using System.IO.Pipes;
 using Synod.Server.CommandLine;
 using Synod.Server.Tests.Apis;
-using Synod.Transport.Tests.World;
 
 namespace Synod.Server.Tests;
 

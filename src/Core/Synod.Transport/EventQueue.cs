@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Synod.Contracts;
-using Synod.Transport.Links;
 
 namespace Synod.Transport;
 

@@ -1,5 +1,4 @@
 using Synod.Hosting.Machines;
-using Synod.Hosting.Security;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Storage.Disks;

@@ -4,7 +4,6 @@ using Synod.Engine.Requests;
 using Synod.KeyValue.Access;
 using Synod.KeyValue.Requests;
 using Synod.Paxos;
-using Synod.Paxos.Multi;
 
 namespace Synod.KeyValue;
 

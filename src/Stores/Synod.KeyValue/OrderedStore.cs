@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.KeyValue.Alarms;
 using Synod.KeyValue.Apply;
 using Synod.KeyValue.Commands;
 using Synod.KeyValue.Leases;

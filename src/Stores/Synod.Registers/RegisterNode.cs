@@ -2,7 +2,6 @@ using Synod.Paxos;
 using Synod.Registers.Copies;
 using Synod.Registers.Core;
 using Synod.Registers.Membership;
-using Synod.Registers.Messages;
 using Synod.Registers.Repair;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;

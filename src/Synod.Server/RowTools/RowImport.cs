@@ -3,7 +3,6 @@ using Synod.Contracts.Typed;
 using Synod.Server.Actions;
 using Synod.Server.Archives;
 using Synod.Server.CommandLine;
-using Synod.TypedState.Replication;
 
 namespace Synod.Server.RowTools;
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections;
 using Synod.Hosting;
 using Synod.Server.CommandLine;
@@ -13,6 +14,8 @@ internal sealed record SettingValue(string Text, string Origin);
 /// <summary>The settings of all sources. A flag overrides a variable, and a variable overrides the file.</summary>
 internal sealed class SettingSources
 {
+    private static readonly SearchValues<char> s_controls = SearchValues.Create("\a\b\e\f\v\u0085\u2028\u2029");
+
     private readonly Dictionary<string, SettingValue> _values = new(StringComparer.Ordinal);
     private readonly IReadOnlyList<ServeSetting> _settings;
     private readonly List<string> _errors = [];
@@ -180,7 +183,7 @@ internal sealed class SettingSources
         {
             _errors.Add($"{origin} has a null character{line}");
         }
-        else if (text.AsSpan().ContainsAny("\a\b\e\f\v\u0085\u2028\u2029"))
+        else if (text.AsSpan().ContainsAny(s_controls))
         {
             // Between double quotes, YAML reads C:\app and C:\ProgramData as such characters.
             _errors.Add($"{origin} has a control character{line}; between double quotes, write each backslash twice");

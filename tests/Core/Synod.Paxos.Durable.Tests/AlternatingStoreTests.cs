@@ -1,8 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Durable;
 using Synod.Storage.Identity;

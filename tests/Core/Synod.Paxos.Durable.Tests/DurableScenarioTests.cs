@@ -1,7 +1,6 @@
 using System.Text;
 using Synod.Contracts;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Durable;
 using Synod.Storage.Identity;

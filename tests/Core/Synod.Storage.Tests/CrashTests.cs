@@ -1,7 +1,5 @@
 using Synod.Paxos;
-using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Format;
 using Synod.Storage.Journals;

@@ -2,7 +2,6 @@ using System.Text;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
 

@@ -1,6 +1,4 @@
-using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Journals;
 

@@ -1,6 +1,5 @@
 using Synod.Paxos;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Snapshots;
 

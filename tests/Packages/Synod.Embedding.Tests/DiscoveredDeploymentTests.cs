@@ -1,13 +1,10 @@
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Synod.Client;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
-using Synod.Storage.Identity;
 using Xunit.Abstractions;
 using static Synod.Embedding.Tests.PlatformChecks;
 

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Synod.Client;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
 using Synod.Hosting;

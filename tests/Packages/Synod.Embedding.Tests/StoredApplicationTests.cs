@@ -1,4 +1,3 @@
-using Synod.Client;
 using Synod.Contracts.Typed;
 
 namespace Synod.Embedding.Tests;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime;
-using Synod.Client;
 using Synod.Hosting;
 
 namespace Synod.Embedding.Tests;

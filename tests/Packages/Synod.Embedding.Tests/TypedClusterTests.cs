@@ -8,7 +8,6 @@ using Synod.Contracts.Typed;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
 using Synod.TypedState.Replication;
-using Synod.TypedState.Versions;
 
 namespace Synod.Embedding.Tests;
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Synod.Contracts;
 using Synod.Contracts.Typed;
 using Synod.TypedState.Commands;
 using Synod.TypedState.Replication;

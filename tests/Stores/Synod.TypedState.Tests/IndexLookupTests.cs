@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
-using Synod.TypedState.Replication;
 
 namespace Synod.TypedState.Tests;
 

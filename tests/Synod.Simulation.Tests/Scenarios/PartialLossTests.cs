@@ -8,7 +8,6 @@ using Synod.KeyValue.Commands;
 using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
 using Synod.Simulation.WholeNodes;
-using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;

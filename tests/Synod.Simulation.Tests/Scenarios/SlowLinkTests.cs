@@ -3,7 +3,6 @@ using Synod.KeyValue;
 using Synod.KeyValue.Reads;
 using Synod.Paxos.Multi;
 using Synod.Simulation.Network;
-using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
 using Xunit.Abstractions;

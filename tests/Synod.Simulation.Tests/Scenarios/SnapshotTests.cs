@@ -3,12 +3,10 @@ using Synod.KeyValue;
 using Synod.KeyValue.Commands;
 using Synod.Paxos;
 using Synod.Paxos.Multi;
-using Synod.Simulation.Clients;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
-using Synod.Storage.Journals;
 using Synod.Storage.Snapshots;
 
 namespace Synod.Simulation.Tests;

@@ -2,7 +2,6 @@ using Synod.Engine.Snapshots;
 using Synod.KeyValue.Values;
 using Synod.Paxos.Multi;
 using Synod.Simulation.Load;
-using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;

@@ -13,7 +13,6 @@ using Synod.Node.Stores.Blobs;
 using Synod.Node.Stores.Logs;
 using Synod.Node.Stores.Registers;
 using Synod.Paxos;
-using Synod.Registers;
 using Synod.Registers.Requests;
 using Synod.Registers.Storage;
 using Synod.Storage.Snapshots;

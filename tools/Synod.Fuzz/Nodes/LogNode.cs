@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Engine;
-using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.KeyValue;
 using Synod.Paxos;

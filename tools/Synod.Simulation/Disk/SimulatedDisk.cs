@@ -1,5 +1,4 @@
 using Synod.Paxos;
-using Synod.Simulation.Clients;
 using Synod.Storage.Disks;
 
 namespace Synod.Simulation.Disk;

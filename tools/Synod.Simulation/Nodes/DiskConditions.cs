@@ -1,5 +1,4 @@
 using Synod.Paxos;
-using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
 using Synod.Storage.Disks;

@@ -10,10 +10,8 @@ using Synod.Paxos.Multi;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Network;
 using Synod.Simulation.Time;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
-using Synod.Storage.Journals;
 using Synod.Storage.Recovery;
 
 namespace Synod.Simulation.Nodes;

@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Paxos;
-using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;

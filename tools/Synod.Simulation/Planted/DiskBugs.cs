@@ -1,12 +1,10 @@
 using System.Buffers.Binary;
-using Synod.Simulation.Clients;
 using Synod.Simulation.Disk;
 using Synod.Simulation.Nodes;
 using Synod.Simulation.Time;
 using Synod.Simulation.Worlds;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
-using Synod.Storage.Journals;
 
 namespace Synod.Simulation.Planted;
 

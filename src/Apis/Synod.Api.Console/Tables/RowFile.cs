@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Synod.Contracts.Typed;
-using Synod.TypedState.Replication;
 
 namespace Synod.Api.Console.Tables;
 

@@ -1,5 +1,4 @@
 using Synod.Api.Etcd.Coordination;
-using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
 using Synod.Engine.Membership;
 using Synod.Hosting.Security;

@@ -1,4 +1,3 @@
-using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
 using Synod.Registers.Requests;
 

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
 using Synod.Api.Redis.Changes;
-using Synod.Api.Redis.Channels;
 using Synod.Api.Redis.Connections;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;

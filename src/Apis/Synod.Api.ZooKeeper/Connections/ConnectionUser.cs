@@ -10,7 +10,6 @@ using Synod.Hosting.Serving;
 using Synod.KeyValue.Access;
 using Synod.Transport.Tls;
 using Synod.ZooKeeper.Clients;
-using Synod.ZooKeeper.Protocol;
 using Synod.ZooKeeper.Tree;
 
 namespace Synod.Api.ZooKeeper.Connections;

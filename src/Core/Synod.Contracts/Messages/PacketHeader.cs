@@ -1,5 +1,3 @@
-using Synod.Paxos;
-
 namespace Synod.Contracts.Messages;
 
 /// <summary>

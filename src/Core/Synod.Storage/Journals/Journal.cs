@@ -2,7 +2,6 @@ using System.Globalization;
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Storage.Disks;
-using Synod.Storage.Format;
 using Synod.Storage.Recovery;
 
 namespace Synod.Storage.Journals;

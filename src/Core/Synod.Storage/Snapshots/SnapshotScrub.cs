@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Synod.Paxos;
 using Synod.Storage.Disks;
 

@@ -1,4 +1,3 @@
-using Synod.Engine;
 using Synod.Engine.Membership;
 using Synod.Hosting.Security;
 using Synod.Node;

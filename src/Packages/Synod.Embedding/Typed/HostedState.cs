@@ -11,7 +11,6 @@ using Synod.TypedState.Catalogs;
 using Synod.TypedState.Commands;
 using Synod.TypedState.Json;
 using Synod.TypedState.Replication;
-using Synod.TypedState.Versions;
 
 namespace Synod.Typed;
 

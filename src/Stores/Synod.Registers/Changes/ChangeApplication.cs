@@ -1,4 +1,3 @@
-using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Contents;

@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Paxos;
 using Synod.Registers.Expiry;
 using Synod.Storage.Disks;
 using Synod.Storage.Journals;

@@ -1,4 +1,3 @@
-using Synod.Contracts.Typed;
 using Synod.TypedState.Versions;
 
 namespace Synod.TypedState.Catalogs;

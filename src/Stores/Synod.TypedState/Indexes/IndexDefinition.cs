@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.TypedState.Replication;
 using Synod.TypedState.Versions;

@@ -1,5 +1,4 @@
 using Synod.Contracts.Messages;
-using Synod.Contracts.Typed;
 using Synod.TypedState.Indexes;
 
 namespace Synod.TypedState.Replication;

@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.Contracts.Messages;
-using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.TypedState.Indexes;
 using Synod.TypedState.RequestIds;

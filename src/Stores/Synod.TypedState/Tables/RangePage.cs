@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Text;
 using Synod.Paxos;
-using Synod.TypedState.Replication;
 
 namespace Synod.Contracts.Typed;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Synod.Paxos;
 using Synod.Primitives.Json;
 using Synod.TypedState.Indexes;
 

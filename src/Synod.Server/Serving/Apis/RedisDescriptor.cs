@@ -3,7 +3,6 @@ using Synod.Api.Redis;
 using Synod.Api.Redis.Changes;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Registers;
-using Synod.Server.Logging;
 
 namespace Synod.Server.Serving.Apis;
 

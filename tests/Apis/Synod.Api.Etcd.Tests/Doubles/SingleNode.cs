@@ -11,7 +11,6 @@ using Synod.KeyValue.Leases;
 using Synod.KeyValue.Requests;
 using Synod.KeyValue.Watches;
 using Synod.Paxos;
-using Synod.Paxos.Multi;
 
 namespace Synod.Api.Etcd.Tests;
 

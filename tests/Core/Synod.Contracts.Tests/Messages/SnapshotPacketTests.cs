@@ -7,16 +7,14 @@ public sealed class SnapshotPacketTests
 {
     private const ulong Cluster = 77;
 
-    public static TheoryData<object> Good =>
-    [
+    public static IEnumerable<object[]> Good => RowsOf(
         new SnapshotPacket(SnapshotMessageKind.Offer, Cluster, new Slot(9), 0, 1000, default),
         new SnapshotPacket(SnapshotMessageKind.Fetch, Cluster, new Slot(9), 256, 0, default),
         new SnapshotPacket(SnapshotMessageKind.Piece, Cluster, new Slot(9), 997, 1000, new byte[] { 1, 2, 3 }),
         new SnapshotPacket(
             SnapshotMessageKind.Piece, Cluster, new Slot(9), 0, SnapshotPacket.PieceBytesMax,
             new byte[SnapshotPacket.PieceBytesMax]),
-        new SnapshotPacket(SnapshotMessageKind.Gone, Cluster, new Slot(9), 0, 0, default),
-    ];
+        new SnapshotPacket(SnapshotMessageKind.Gone, Cluster, new Slot(9), 0, 0, default));
 
     [Theory]
     [MemberData(nameof(Good))]
@@ -35,8 +33,7 @@ public sealed class SnapshotPacketTests
         Assert.False(SnapshotPacket.TryRead(new byte[] { 0 }.Concat(bytes).ToArray(), Cluster, out _));
     }
 
-    public static TheoryData<object> Bad =>
-    [
+    public static IEnumerable<object[]> Bad => RowsOf(
         new SnapshotPacket(0, Cluster, new Slot(9), 0, 0, default),
         new SnapshotPacket((SnapshotMessageKind)5, Cluster, new Slot(9), 0, 0, default),
         new SnapshotPacket(SnapshotMessageKind.Offer, Cluster, Slot.Zero, 0, 10, default),
@@ -45,8 +42,7 @@ public sealed class SnapshotPacketTests
         new SnapshotPacket(SnapshotMessageKind.Piece, Cluster, new Slot(9), 0, 10, default),
         new SnapshotPacket(SnapshotMessageKind.Piece, Cluster, new Slot(9), 9, 10, new byte[] { 1, 2 }),
         new SnapshotPacket(SnapshotMessageKind.Piece, Cluster, new Slot(9), long.MaxValue, 10, new byte[] { 1, 2 }),
-        new SnapshotPacket(SnapshotMessageKind.Piece, Cluster, new Slot(9), 0, -1, new byte[] { 1, 2 }),
-    ];
+        new SnapshotPacket(SnapshotMessageKind.Piece, Cluster, new Slot(9), 0, -1, new byte[] { 1, 2 }));
 
     [Theory]
     [MemberData(nameof(Bad))]
@@ -71,6 +67,9 @@ public sealed class SnapshotPacketTests
             }
         }
     }
+
+    private static IEnumerable<object[]> RowsOf(params SnapshotPacket[] packets) =>
+        packets.Select(static packet => new object[] { packet });
 
     private static byte[] BytesOf(in SnapshotPacket packet)
     {

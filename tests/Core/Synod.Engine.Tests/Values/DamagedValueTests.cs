@@ -1,15 +1,10 @@
-using System.Buffers;
 using Synod.Contracts;
-using Synod.Engine.Log;
 using Synod.Engine.Requests;
-using Synod.Engine.Snapshots;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
-using Synod.KeyValue.Reads;
 using Synod.KeyValue.Values;
 using Synod.Paxos;
 using Synod.Storage.Recovery;
-using Synod.Storage.Snapshots;
 using Synod.Storage.Values;
 using static Synod.Engine.Tests.Values.FiledNode;
 

@@ -2,7 +2,6 @@ using Synod.Paxos;
 using Synod.Paxos.Essential;
 using Synod.Paxos.Practical;
 using Synod.Simulation.Disk;
-using Synod.Simulation.Worlds;
 using Synod.Storage.Durable;
 using Synod.Storage.Journals;
 using Synod.Storage.Recovery;

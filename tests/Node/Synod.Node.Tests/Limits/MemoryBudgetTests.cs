@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Engine;
 using Synod.KeyValue;
 using Synod.Node.Limits;
 using Synod.Paxos;

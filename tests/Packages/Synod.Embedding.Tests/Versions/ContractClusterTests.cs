@@ -3,7 +3,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Synod.Contracts.Typed;
 using Synod.DependencyInjection;
 using Synod.Simulation.Worlds;
-using Synod.TypedState.Versions;
 
 namespace Synod.Embedding.Tests.Versions;
 

@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Expiry;
-using Synod.Registers.Requests;
 using Synod.Registers.Storage;
 using Synod.Simulation.Disk;
 using Synod.Storage.Journals;

@@ -5,7 +5,6 @@ using Synod.Paxos.Registers;
 using Synod.Registers.Storage;
 using Synod.Simulation.Disk;
 using Synod.Storage.Journals;
-using Synod.Storage.Recovery;
 
 namespace Synod.Registers.Tests.Storage;
 

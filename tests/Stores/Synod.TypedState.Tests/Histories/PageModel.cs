@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Synod.Contracts.Typed;
 using Synod.TypedState.Replication;
 
 namespace Synod.TypedState.Tests.Histories;

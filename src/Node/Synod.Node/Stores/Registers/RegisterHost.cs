@@ -3,7 +3,6 @@ using Synod.Engine.Groups;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
 using Synod.Node.Backup;
-using Synod.Node.Checkup;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
