@@ -72,6 +72,31 @@ public sealed class WrittenSettingsTests
         Assert.Equal([line], errors);
     }
 
+    /// <summary>YAML would take some of these comments for a part of the value.</summary>
+    [Theory]
+    [InlineData("{\"data-dir\": /* the large disk */ \"/mnt\"}", 1)]
+    [InlineData("{\n\"data-dir\": // the large disk\n  \"/mnt\"\n}", 2)]
+    [InlineData("{\n\"cors\": [\"http://a\", // the shop\n  \"http://b\"]\n}", 2)]
+    [InlineData("{\n\"election-timeout\": 2000 // slow disks\n}", 2)]
+    [InlineData("{\n\"name\": \"n1\", // the first\n\"data-dir\": \"/mnt\"\n}", 2)]
+    [InlineData("{\n\"name\": \"n1\" // the first\n}", 2)]
+    [InlineData("{\n\t\"name\": \"n1\",\n\t// The large disk.\n\t\"data-dir\": \"/mnt\"\n}", 3)]
+    [InlineData("/* The first. */\n{\"name\": \"n1\"}", 1)]
+    [InlineData("# The first.\n{\"name\":\"n\\\"1\",\"data-dir\":/**/\"/mnt\"}", 2)]
+    [InlineData("// The first.\n{\"name\": \"n1\"}", 1)]
+    public void A_comment_with_slashes_in_JSON_is_refused_with_its_remedy(string file, int line)
+    {
+        Assert.Null(ServeOptionsReader.Read(Sources(file), out var errors));
+        Assert.Equal([$"--config-file: x is neither JSON nor YAML (line {line}): begin a comment with #"], errors);
+    }
+
+    [Theory]
+    [InlineData("{\"name\": \"a // b /* c */\"} # d // e", "a // b /* c */")]
+    [InlineData("{name: http://a//b}", "http://a//b")]
+    [InlineData("name: //server/a // b", "//server/a // b")]
+    public void Other_slashes_belong_to_the_value(string file, string value) =>
+        Assert.Equal(value, Assert.Single(SettingsFile.Read(file, out _)).Text);
+
     [Theory]
     [InlineData("name: a\n---\ndata-dir: d", "which are ignored (line 3)")]
     [InlineData("# name: a", "x has no settings")]
@@ -84,6 +109,8 @@ public sealed class WrittenSettingsTests
     [InlineData("""{"name":"n1","data-dir":"\/d\u00e4\ud83d\ude00","election-timeout":2000}""")]
     [InlineData(
         "{\r\n\t\"name\" : \"n1\",\r\n\t\"data-dir\": \"/dä😀\",\r\n\t\"election-timeout\":\t2000,\r\n}\r\n")]
+    [InlineData("\t{\n\t\t\"name\": \"n1\",\t\"data-dir\": \"/dä😀\",\n\t\t\"election-timeout\": 2000\n\t}\t\n")]
+    [InlineData("{\"name\":\n\"n1\"\n,\"data-dir\"\n:\"/dä😀\",\"cors\":[\n\t\"*\"\n],\"election-timeout\":2e3}")]
     [InlineData("{data-dir: /dä😀, name: n1, election-timeout: 2000}")]
     public void A_JSON_object_is_read_in_each_layout(string file)
     {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 using YamlDotNet.RepresentationModel;
@@ -11,7 +12,7 @@ namespace Synod.Server.Serving;
 internal sealed record FileSetting(string Name, string? Text, long Line);
 
 /// <summary>Reads the settings in a file: YAML as for etcd. A JSON object is YAML too.</summary>
-internal static class SettingsFile
+internal static partial class SettingsFile
 {
     private const string OtherComment = "begin a comment with #";
 
@@ -39,10 +40,29 @@ internal static class SettingsFile
     /// </exception>
     public static IReadOnlyList<FileSetting> Read(string text, out string? warning)
     {
+        RefuseSlashComments(text);
         var settings = ReadYaml(text, out warning);
         warning ??= settings.Count == 0 ? "has no settings, so the defaults are used" : null;
         return settings;
     }
+
+    /// <summary>In a JSON object, YAML would read such a comment as a part of the next name or value.</summary>
+    private static void RefuseSlashComments(string text)
+    {
+        var lines = text.Split('\n', StringSplitOptions.TrimEntries);
+        if (Array.Find(lines, static line => line is [not '#', ..]) is not ['{' or '/', ..])
+        {
+            return;
+        }
+        if (Array.FindIndex(lines, SlashComment().IsMatch) is >= 0 and var index)
+        {
+            throw new FormatException(Malformed(index + 1, OtherComment));
+        }
+    }
+
+    /// <summary>The start of a comment that lies outside quotes, another comment, a path and a URL.</summary>
+    [GeneratedRegex("""^("(\\.|[^"\\])*"|'[^']*'|[^"'#])*(?<![\w/]:?)/[/*]""", RegexOptions.ExplicitCapture)]
+    private static partial Regex SlashComment();
 
     private static List<FileSetting> ReadYaml(string text, out string? warning)
     {
@@ -83,10 +103,6 @@ internal static class SettingsFile
         }
         foreach (var key in mapping.Children.Keys)
         {
-            if (key is YamlScalarNode { Value: ['/', ..] })
-            {
-                throw new FormatException(Malformed(key.Start.Line, OtherComment));
-            }
             if (!text.AsSpan((int)key.End.Index).TrimStart().StartsWith(':'))
             {
                 throw new FormatException(Malformed(key.Start.Line, "write a colon between a name and its value"));
