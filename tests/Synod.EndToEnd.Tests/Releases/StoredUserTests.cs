@@ -45,8 +45,7 @@ public sealed class StoredUserTests(ITestOutputHelper output) : IDisposable
         await AssertBucketsAsync();
         await AssertTreeAsync();
         await AssertCertificatesAsync();
-        Assert.Equal(0, (await SynodAsync("backup", "backup", PathOf("new.backup"))).ExitCode);
-        Assert.NotEqual(0, (await SynodAsync("all", "backup", PathOf("denied.backup"))).ExitCode);
+        await AssertBackupAsync();
     }
 
     private static IEnumerable<string> NamesIn(string list) =>
@@ -158,6 +157,18 @@ public sealed class StoredUserTests(ITestOutputHelper output) : IDisposable
                 user, $"zeos://127.0.0.1:{_port + 1}", "objects", "export", PathOf($"{user}.fs"));
             Assert.Contains(reads ? "exported" : "permission denied", export.Everything, StringComparison.Ordinal);
         }
+    }
+
+    private async Task AssertBackupAsync()
+    {
+        // The command fails at once if its only member is not ready, as during an election.
+        await _cluster.WaitUntilReadyAsync(Node);
+        var saved = await SynodAsync("backup", "backup", PathOf("new.backup"));
+        Assert.True(saved.ExitCode == 0, saved.Everything);
+
+        var denied = await SynodAsync("all", "backup", PathOf("denied.backup"));
+        Assert.NotEqual(0, denied.ExitCode);
+        Assert.Contains("needs the role root", denied.Error, StringComparison.Ordinal);
     }
 
     private async Task<TestCluster> StartAsync(bool isRestored)
