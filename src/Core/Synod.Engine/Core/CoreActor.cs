@@ -38,9 +38,6 @@ internal sealed class CoreActor
     {
         _node = node;
         _host = host;
-        if (node.State.Filed is not null)
-        {
-        }
         _membership = membership;
         _snapshots = snapshots;
         _values = new ValueExchange(node, host, snapshots);

@@ -30,7 +30,7 @@ internal sealed class RevocationKeeper
     private readonly ILogger _log;
     private readonly Dictionary<TlsEndpoint, ulong[]> _adopted = [];
 
-    /// <summary>What was last compared. Stored logs can delete the role with the ids.</summary>
+    /// <summary>What was last compared. A log up to format 7 can delete the role with the ids.</summary>
     private (int OwnCount, ImmutableSortedSet<KeyGrant>? InLog) _shared;
 
     /// <summary>Reads the files. Call it before any port opens.</summary>
