@@ -245,6 +245,18 @@ public sealed class ChangedClassTests
 
         await Assert.ThrowsAsync<ObjectStoreException>(
             () => WriteAsync<Order<CalculatedLinks>>(static order => order.Count++));
+
+        await WriteAsync<Order<IgnoringLinks>>(static order => order.Count++);
+        Assert.Null((await ReadAsync<Links>()).Last);
+    }
+
+    [Fact]
+    public async Task The_items_of_a_collection_with_a_type_name_are_not_rounded()
+    {
+        await WriteAsync<Order<Rates>>(static order => order.Value = [0.123456789012]);
+
+        await Assert.ThrowsAsync<ObjectStoreException>(ReadAsync<ShortRates>);
+        Assert.Equal(0.123456789012, Assert.Single((await ReadAsync<Rates>())!));
     }
 
     private Task WriteAsync<TRoot>(Action<TRoot> change)
@@ -290,12 +302,24 @@ public sealed class ChangedClassTests
         public Ref<Order>? Last => First;
     }
 
+    private readonly record struct IgnoringLinks(Ref<Order>? First)
+    {
+        [JsonIgnore]
+        public Ref<Order>? Last => First;
+    }
+
     private readonly record struct Share(Ref<Order>? Order, int Part);
 
     private readonly record struct CalculatedShare(Ref<Order>? Order)
     {
         public int Part => Order is null ? 0 : 100;
     }
+
+    [JsonDerivedType(typeof(Rates), "rates")]
+    private class Rates : List<double>;
+
+    [JsonDerivedType(typeof(ShortRates), "rates")]
+    private class ShortRates : List<float>;
 
     private sealed class CalculatingOrder : Order
     {

@@ -107,9 +107,13 @@ internal sealed record JsonPlace(JsonNode Node, JsonTypeInfo Declared, JsonTypeI
             return [];
         }
         var path = Path + "[]";
-        var items = Contract.Kind == JsonTypeInfoKind.Dictionary && Node is JsonObject entries
-            ? entries.Select(static entry => entry.Value)
-            : Node as JsonArray;
+        var items = (Contract.Kind, Node) switch
+        {
+            (JsonTypeInfoKind.Dictionary, JsonObject entries) => entries.Select(static entry => entry.Value),
+            // A collection that names its derived type is an object.
+            (JsonTypeInfoKind.Enumerable, JsonObject described) => described["$values"] as JsonArray,
+            _ => Node as JsonArray,
+        };
         return (items ?? []).Select(item => new Part(item, element, path, HasOwnNumbers));
     }
 
