@@ -26,6 +26,9 @@ internal sealed record AnswerNote(
     /// <summary>Further values of a command count as one, and further paths of an answer are left out.</summary>
     private const int ItemsMax = 32;
 
+    /// <summary>The path of the one value that stands for those further values.</summary>
+    private const uint PathOfRest = 0;
+
     private static readonly ConditionalWeakTable<Type, string> s_names = [];
     private static readonly ConditionalWeakTable<ValueShape[], Paths> s_paths = [];
 
@@ -136,6 +139,14 @@ internal sealed record AnswerNote(
         return into.Span.ToArray();
     }
 
+    /// <summary>Adds the values that the JSON context omits. Otherwise its class would seem to lack them.</summary>
+    /// <param name="whole">The JSON of the command without omissions.</param>
+    public void AddOmittedValues(byte[] whole)
+    {
+        uint[] known = [PathOfRest, .. Values.Select(static each => each.Path)];
+        Values.AddRange(ValuesIn(whole).ExceptBy(known, static each => each.Path));
+    }
+
     public bool Has(string path) => AnswerPaths.Contains(ChecksumOf(path));
 
     public bool Names(RowFormat format) => Versions.Exists(kept => kept.Format == format.Name);
@@ -225,7 +236,8 @@ internal sealed record AnswerNote(
                 }
                 else
                 {
-                    values[^1] = (0, unchecked((uint)SplitMix64.Mix(((ulong)values[^1].Value << 32) | value)));
+                    var sum = SplitMix64.Mix(((ulong)values[^1].Value << 32) | value);
+                    values[^1] = (PathOfRest, unchecked((uint)sum));
                 }
             }
         }

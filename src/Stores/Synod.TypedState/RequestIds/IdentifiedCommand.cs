@@ -54,13 +54,12 @@ internal sealed class IdentifiedCommand
 
     public Row RowOfAnswer(object? answer, UnitOfWork work, bool isBehindGate)
     {
-        var note = NoteOf(isBehindGate ? _canonical : _spelled);
+        var note = isBehindGate ? CanonicalNote() : NoteOf(_spelled);
         var (written, enums) = new KeptAnswers(work, _types.Answer).Write(answer, note);
         return new Row(RecordOf(written, note), enums is null ? 0 : ChecksumWith(enums));
     }
 
-    public Row RowOfRefusal(Exception error) =>
-        new(RecordOf(KeptRefusal.Write(error, _json), NoteOf(_canonical)), 0);
+    public Row RowOfRefusal(Exception error) => new(RecordOf(KeptRefusal.Write(error, _json), CanonicalNote()), 0);
 
     /// <summary>Returns the first answer, or throws the first exception.</summary>
     /// <param name="kept">Null if the answer is dropped.</param>
@@ -88,6 +87,16 @@ internal sealed class IdentifiedCommand
     }
 
     private AnswerNote NoteOf(byte[] command) => AnswerNote.Of(_types.Command, command, _types.Answer, _json);
+
+    private AnswerNote CanonicalNote()
+    {
+        var note = NoteOf(_canonical);
+        if (!_bytes.AsSpan().SequenceEqual(_spelled))
+        {
+            note.AddOmittedValues(_json.CanonicalOf(_bytes, _types.Command));
+        }
+        return note;
+    }
 
     private byte[] RecordOf(byte[] content, AnswerNote note)
     {
@@ -133,7 +142,9 @@ internal sealed class IdentifiedCommand
             }
             return;
         }
-        AnswerNote[] own = [NoteOf(_canonical), NoteOf(_spelled)];
+        var asSpelled = NoteOf(_spelled);
+        asSpelled.AddOmittedValues(_bytes);
+        AnswerNote[] own = [CanonicalNote(), asSpelled];
         if (!Array.Exists(own, note => kept.IsOtherVersionOf(note, _types.All)))
         {
             throw new RequestIdReusedException(Key.Key, kept.Shape == own[0].Shape ? "" : Doubt);
