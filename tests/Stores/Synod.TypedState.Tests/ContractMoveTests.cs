@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Synod.Contracts.Typed;
 using Synod.TypedState.Catalogs;
+using Synod.TypedState.Exports;
 using Synod.TypedState.Replication;
 using Synod.TypedState.Tests.Histories;
 using Synod.TypedState.Versions;
@@ -122,6 +123,43 @@ public sealed class ContractMoveTests
         var refusal = Assert.Throws<StateFormatException>(
             () => TestState<Shop<Rental1>>.InPlaceOfMember(replica.State));
         Assert.Matches("Fax cannot be null", refusal.Message);
+    }
+
+    [Fact]
+    public void A_row_is_shown_for_its_repair_as_it_is_stored()
+    {
+        var replica = Replica.Recorded("rental-with-null", members: 2);
+        var moved = new Shop<Rental1>();
+        Assert.NotNull(replica.RestartAll(moved));
+        var stored = replica.Rows.Find(s_rental)!;
+
+        var shown = new RowExport(moved, replica.Rows).Of(s_rental, stored);
+
+        Assert.Equal(Encoding.UTF8.GetString(stored.Json), Encoding.UTF8.GetString(shown.Json));
+        Assert.Contains("$.Half", shown.Calculated!);
+    }
+
+    [Fact]
+    public void The_repair_of_a_row_from_before_all_shapes_turns_no_value_into_a_calculation()
+    {
+        var replica = new Replica(members: 1);
+        var key = new RowKey("rentals", "old");
+        replica.Execute(replica.State, new Upkeep.Step("", work => work.Put(key, new Row(JsonWith("null"), 0))));
+        var later = Replica.Recorded("rental", members: 1).Rows.All().ToList();
+        replica.Execute(replica.State, new Upkeep.Step("", work => later.ForEach(row => work.Put(row.Key, row.Row))));
+        var moved = new Shop<Rental1>();
+        Assert.Matches(@"Remove\(""Half""\)", replica.RestartAll(moved));
+
+        var line = new ExportedRow(key, JsonWith("\"none\""));
+        var repair = new Upkeep.Step("", work => RowRepair.Store(line, work.Find(key)!, work));
+        Assert.Null(replica.Execute(moved, repair).Error);
+
+        Assert.Matches(@"Remove\(""Half""\)", replica.RestartAll(moved));
+        var exported = new StoredExport(replica.Rows).Of(key, replica.Rows.Find(key)!);
+        Assert.Equal(107, (int?)JsonNode.Parse(exported.Json)!["Half"]);
+
+        static byte[] JsonWith(string fax) => Encoding.UTF8.GetBytes(
+            $$"""{"Address":{"City":"Ulm","Fax":{{fax}}},"Cents":2,"Stage":0,"Payments":[],"Half":107}""");
     }
 
     [Fact]

@@ -30,7 +30,7 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         {
             return new(EditOutcome.Conflict, $"{_key} does not exist.");
         }
-        if (ConflictWith(stored, RowExport.FormatOf(machine, _key)?.Version ?? stored.Upgrades) is { } conflict)
+        if (ConflictWith(stored, RowExport.FormatOfEdit(machine, work.Rows, _key, stored)) is { } conflict)
         {
             return new(EditOutcome.Conflict, conflict);
         }
@@ -50,9 +50,9 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         {
             return new(EditOutcome.Unchanged);
         }
-        if (stored is not null && RowRepair.IsPossibleIn(work.Rows))
+        if (stored is not null && RowExport.IsRepair(machine, work.Rows, _key))
         {
-            return Repair(machine, work, stored);
+            return Repair(work, stored);
         }
         var given = GivenRow.Of(row, work);
         var isEqual = given.EqualsPresent();
@@ -68,10 +68,15 @@ internal sealed class RowEdit(EditKind kind, RowLine line) : IWork
         return new(stored is null ? EditOutcome.Added : EditOutcome.Replaced);
     }
 
-    private EditResult Repair(ContractState machine, UnitOfWork work, Row stored)
+    private EditResult Repair(UnitOfWork work, Row stored)
     {
-        var shownFormat = line.Format ?? RowExport.FormatOf(machine, _key)?.Version ?? stored.Upgrades;
-        if (ConflictWith(stored, shownFormat) is { } conflict)
+        if (kind == EditKind.ImportOverwrite)
+        {
+            // Only the etag shows that the value has the format and the enums of the stored row.
+            throw new StateFormatException(
+                $"While all members are refused, {_key} is replaced only by its etag. Import it with --update.");
+        }
+        if (ConflictWith(stored, line.Format ?? stored.Upgrades) is { } conflict)
         {
             return new(EditOutcome.Conflict, conflict);
         }

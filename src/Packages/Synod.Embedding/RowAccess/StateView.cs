@@ -47,9 +47,8 @@ internal sealed class StateView(string name, ContractState machine, Rows rows)
 
     public RowLine? Get(RowKey key) => rows.Find(key) is { } row ? Show(key, row) : null;
 
-    /// <summary>The etag has the present format, because even the repair of an unreadable row must have that.</summary>
     public RowLine Show(RowKey key, Row row) => Stored.LineOf(Export.Of(key, row), row) with
     {
-        Etag = StoredRows.EtagOf(row, FormatOf(key)?.Version ?? row.Upgrades),
+        Etag = StoredRows.EtagOf(row, RowExport.FormatOfEdit(machine, rows, key, row)),
     };
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
+using Synod.TypedState.Json;
 using Synod.TypedState.Replication;
 using Synod.TypedState.Versions;
 
@@ -55,6 +56,10 @@ internal sealed record Catalog(
         var formats = Enumerable.Range(0, catalog.Upgrades.Length + 1).Select(each => rows.Find(KeyOf(table, each))!);
         return catalog with { Formats = [.. formats.Select(ShapeJson.Read<ValueShape[]>)] };
     }
+
+    /// <summary>Whether the cluster has admitted a version with this type and these upgrades of the table.</summary>
+    public static bool HasAdmitted(RowFormat format, StateJson json, Rows rows) =>
+        In(rows, format.Name)?.HasTable((int)format.Version, json.PlainTypeOf(format.Type).Checksum) == true;
 
     /// <summary>All places of two versions of a format. A default that is recorded stays.</summary>
     public static ValueShape[] Merge(ValueShape[] recorded, ValueShape[] newer)

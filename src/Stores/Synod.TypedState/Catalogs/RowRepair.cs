@@ -20,6 +20,10 @@ internal static class RowRepair
         && InstanceShape.AllIn(rows).All(static each => each.Shape is { IsRefused: true, Before: var before }
             && !Array.Exists(before ?? [], static table => table.HasContract));
 
+    /// <summary>Whether an edit of the table is a repair. An admitted type checks its edits as usual.</summary>
+    public static bool AppliesTo(RowFormat format, StateJson json, Rows rows) =>
+        IsPossibleIn(rows) && !Catalog.HasAdmitted(format, json, rows);
+
     /// <summary>The row keeps its format, so the upgrades of the refused version stay undecided.</summary>
     /// <exception cref="StateFormatException">The line has another format.</exception>
     public static void Store(ExportedRow line, Row stored, UnitOfWork work)
@@ -30,5 +34,31 @@ internal static class RowRepair
         }
         work.Scan(new(RowKey.Instances)); // Otherwise the row could arrive after an admission.
         work.Put(line.Key, new Row(RowText.BytesOf(RowText.Parse(line.Json)), stored.Upgrades));
+        StoreOutlines(RowExport.FormatOf(work.Machine, line.Key)!.Name, stored, work);
+    }
+
+    /// <summary>
+    /// Only its stamp shows that a row is older than all shapes, so that each of its values can be data. Shapes without
+    /// roles keep that fact. Otherwise the move would discard the values that a later version has calculated.
+    /// </summary>
+    private static void StoreOutlines(string table, Row replaced, UnitOfWork work)
+    {
+        var stored = TableShape.StampedIn(work.Rows, table).ToList();
+        if (stored is [] || stored.Exists(each => each.Stamp <= replaced.Stamp)
+            || work.Rows.Find(Catalog.KeyOf(table)) is not null)
+        {
+            return;
+        }
+        var announced = InstanceShape.AllIn(work.Rows).SelectMany(static each => each.Shape.Admitted ?? []);
+        var outlines = from shape in stored.Select(static each => each.Shape).Concat(announced)
+                       where shape.Name == table && Array.Exists(shape.Values, static value => value.IsCalculated)
+                       select shape.WithoutRoles();
+        foreach (var outline in outlines.DistinctBy(static each => each.Place))
+        {
+            if (work.Find(outline.Place) is null)
+            {
+                work.Put(outline.Place, ShapeJson.RowOf(outline));
+            }
+        }
     }
 }

@@ -51,8 +51,7 @@ internal sealed class GivenRow(ExportedRow line, RowFormat format, UnitOfWork wo
             throw new StateFormatException(
                 $"A newer version of the application has written {key}. Use an instance of that version.");
         }
-        var checksum = work.Json.PlainTypeOf(format.Type).Checksum;
-        if (Catalog.In(work.Rows, format.Name)?.HasTable((int)format.Version, checksum) != true)
+        if (!Catalog.HasAdmitted(format, work.Json, work.Rows))
         {
             throw new StateFormatException(
                 $"The cluster has not admitted this version. Edit {key} through an instance of the version before it.");

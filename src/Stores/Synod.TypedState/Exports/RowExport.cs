@@ -19,6 +19,14 @@ internal sealed class RowExport(ContractState machine, Rows rows)
     public static RowFormat? FormatOf(ContractState machine, RowKey key) => Array.Find(
         machine.Schema.Formats, format => format.Table == key.Table && (format.Part ?? key.Key) == key.Key);
 
+    /// <summary>Whether an edit of the row is a <see cref="RowRepair"/>.</summary>
+    public static bool IsRepair(ContractState machine, Rows rows, RowKey key) =>
+        FormatOf(machine, key) is { } format && RowRepair.AppliesTo(format, machine.Json, rows);
+
+    /// <summary>The format that an edit must have. It is the present one also for an unreadable row.</summary>
+    public static uint FormatOfEdit(ContractState machine, Rows rows, RowKey key, Row row) =>
+        IsRepair(machine, rows, key) ? row.Upgrades : FormatOf(machine, key)?.Version ?? row.Upgrades;
+
     public IEnumerable<ExportedRow> All() =>
         rows.All().Where(static each => each.Key.IsOfApplication).Select(each => Of(each.Key, each.Row));
 
@@ -41,11 +49,20 @@ internal sealed class RowExport(ContractState machine, Rows rows)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            var hint = row.Upgrades < format.Version && !RowRepair.IsPossibleIn(rows)
-                ? " This value lacks upgrades of its table. An edit must have the present format."
-                : "";
-            return _stored.Of(key, row) with { Problem = e.Message + hint };
+            return Unreadable(key, row, format, e.Message);
         }
+    }
+
+    private ExportedRow Unreadable(RowKey key, Row row, RowFormat format, string problem)
+    {
+        var stored = _stored.Of(key, row) with { Problem = problem };
+        if (RowRepair.AppliesTo(format, machine.Json, rows))
+        {
+            // Only the move decides which values are results of calculations, so a repair must not drop any.
+            return rows.Find(Catalog.KeyOf(format.Name)) is null ? stored with { Json = row.Json } : stored;
+        }
+        const string Hint = " This value lacks upgrades of its table. An edit must have the present format.";
+        return row.Upgrades < format.Version ? stored with { Problem = problem + Hint } : stored;
     }
 
     private ExportedRow BlankOf(RowFormat format)

@@ -29,6 +29,9 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
 
     internal uint Checksum => Crc32C.Of(ShapeJson.RowOf(Values).Json);
 
+    /// <summary>Where a shape without the contract is stored.</summary>
+    internal RowKey Place => new(RowKey.Shapes, FormattableString.Invariant($"{Name}/{Version}/{Checksum:x8}"));
+
     internal string KeyKind => Key ?? nameof(String);
 
     internal bool IsOfAnswers => Name.StartsWith(RowKey.Answers, StringComparison.Ordinal);
@@ -51,6 +54,13 @@ internal sealed record TableShape(string Name, UpgradeShape[] Upgrades, ValueSha
             .Where(each => each.Shape.Name == name);
 
     public ValueShape? Find(string path) => Array.Find(Values, value => value.Path == path);
+
+    /// <summary>This shape as format 6 has it, where any value can be data.</summary>
+    public TableShape WithoutRoles() => this with
+    {
+        Values = Array.ConvertAll(
+            Values, static value => new ValueShape(value.Path, value.Type, value.IsRequired, value.Members)),
+    };
 
     /// <summary>This shape with the paths that it has in a version with more or fewer renames.</summary>
     /// <remarks>A further <see cref="PropertyRemoval"/> gives its property the hidden name.</remarks>
