@@ -81,6 +81,7 @@ public sealed partial class ContractRowTests : RowsTest
 
         var (value, etag) = await GetAsync("bill 7", Marked);
         Assert.Contains(Mark, value, StringComparison.Ordinal);
+        Assert.Contains("as it is stored", await RowsAsync("get", Marked, "bill 8"), StringComparison.Ordinal);
         await RefusedAsync("pass its etag", "put", Marked, "bill 7", value);
         await RefusedAsync("not admitted", "put", Marked, "new", value);
         await RowsAsync("put", Marked, "bill 7", With(value, Mark, "7"), "--etag", etag);

@@ -109,7 +109,7 @@ internal static class CheckRules
         where problem.Length > 0
         select new Finding(
             "state_unusable", member.Name, problem.TrimEnd('.'),
-            "Its log has the whole reason. Roll the application back, add the missing upgrade, or correct the rows.");
+            "Its log has the whole reason, and says whether to change the application or to correct the rows.");
 
     /// <summary>Otherwise the removal of a dead member would end all findings, although nothing replaces it.</summary>
     private static IEnumerable<Finding> OfSize(ClusterFacts cluster)

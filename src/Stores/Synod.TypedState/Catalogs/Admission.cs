@@ -70,9 +70,9 @@ internal sealed class Admission(TableShape[] tables, Rows rows, UpkeepMembers me
         if (!isRunning && !Running.All(static shape => shape.HasContract))
         {
             Problems.Add(
-                $"another member has last run a version without {nameof(ContractState)}. Stop all members, and start "
-                + "each one with this version, or remove it. An application that may not stop moves to the contract "
-                + "on Synod 0.5.0 first.");
+                $"another member has last run a version without {nameof(ContractState)}. Stop all members that "
+                + "still run it, and start each one with this version, or remove it. If all have started, wait for "
+                + "the next check. An application that may not stop moves to the contract on Synod 0.5.0 first.");
             return;
         }
         foreach (var table in tables)

@@ -15,6 +15,9 @@ internal static class RowRepair
 {
     public const string Advice = " While all members are refused, synod rows put can correct the stored JSON of a row.";
 
+    public const string ShownAsStored =
+        "The cluster refuses this version, so each row is shown as it is stored. The health check names a wrong one.";
+
     /// <summary>Whether each member is refused, and none can return to a version with the contract.</summary>
     public static bool IsPossibleIn(Rows rows) => rows.Of(RowKey.Instances).Count > 0
         && InstanceShape.AllIn(rows).All(static each => each.Shape is { IsRefused: true, Before: var before }

@@ -58,6 +58,7 @@ internal sealed class RowExport(ContractState machine, Rows rows)
         var stored = _stored.Of(key, row) with { Problem = problem };
         if (RowRepair.AppliesTo(format, machine.Json, rows))
         {
+            stored = stored with { Problem = RowRepair.ShownAsStored };
             // Only the move decides which values are results of calculations, so a repair must not drop any.
             return rows.Find(Catalog.KeyOf(format.Name)) is null ? stored with { Json = row.Json } : stored;
         }
