@@ -175,6 +175,7 @@ public sealed class MembershipTableTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_silo_that_stops_after_the_majority_does_not_wait_for_it()
     {
         using var stopping = new CancellationTokenSource();

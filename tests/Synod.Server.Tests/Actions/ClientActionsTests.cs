@@ -105,6 +105,7 @@ public sealed class ClientActionsTests : ClientCommandTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_put_goes_to_the_next_endpoint_when_a_host_does_not_answer_the_connect()
     {
         // The system drops connection requests while the queue of a listener is full.

@@ -10,6 +10,7 @@ public sealed class AbsenceTests
     private static readonly TimeSpan RestartEvery = TimeSpan.FromSeconds(6);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_dead_voter_is_replaced_although_no_other_voter_runs_for_the_whole_delay()
     {
         var world = new NodeWorld(seed: 1, options: new NodeWorldOptions());

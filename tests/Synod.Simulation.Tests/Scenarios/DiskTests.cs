@@ -126,6 +126,7 @@ public sealed class DiskTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public void A_failed_sync_stops_the_node_and_the_next_start_forgets_nothing(ulong seed)
     {

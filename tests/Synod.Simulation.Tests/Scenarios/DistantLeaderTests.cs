@@ -9,6 +9,7 @@ namespace Synod.Simulation.Tests;
 public sealed class DistantLeaderTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3, 200)]
     [InlineData(3, 300)]
     [InlineData(5, 400)]

@@ -9,6 +9,7 @@ public sealed class DistantSpareTests
 {
     /// <summary>Only the followers are far apart, because the leader could not keep its quorum that far away.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_spare_counts_if_its_control_probe_has_had_no_time() => Run(async cluster =>
     {
         var leader = cluster.Leader;

@@ -61,6 +61,7 @@ public sealed class FoundingTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_founder_that_has_kept_only_its_chunks_founds_no_cluster() =>
         Run(1, [StoreName.Objects], founders: 1, script: static async (world, tools) =>
         {

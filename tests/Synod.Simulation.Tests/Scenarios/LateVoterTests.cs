@@ -11,6 +11,7 @@ public sealed class LateVoterTests
     private const int LateMilliseconds = 1600;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3, 0)]
     [InlineData(5, 400)]
     public void A_late_voter_moves_no_leader_while_no_write_waits(int members, int leaderMilliseconds) => Run(
@@ -40,6 +41,7 @@ public sealed class LateVoterTests
 
     /// <summary>Most commands still succeed, and no member can do better than another.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3)]
     [InlineData(5)]
     public void A_balancer_keeps_a_member_if_all_are_late(int members) => Run(

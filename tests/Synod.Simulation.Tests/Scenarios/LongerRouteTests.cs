@@ -8,6 +8,7 @@ namespace Synod.Simulation.Tests;
 public sealed class LongerRouteTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(1UL)]
     [InlineData(2UL)]
     [InlineData(6UL)]

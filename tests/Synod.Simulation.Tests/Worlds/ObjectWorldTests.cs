@@ -11,6 +11,7 @@ public sealed class ObjectWorldTests(ITestOutputHelper output)
     public static TheoryData<string> BugNames => [.. ObjectBug.All.Select(bug => bug.Name)];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Objects_show_nothing_wrong_in_fifty_worlds() => TestSeeds.RunBatch(StoreWorlds.Zodb, output);
 
     [Theory]

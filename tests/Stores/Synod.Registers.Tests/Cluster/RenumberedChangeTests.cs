@@ -9,6 +9,7 @@ public sealed class RenumberedChangeTests
     private const int Steps = 600;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(3)]
     [InlineData(5)]
     public void Each_change_of_a_busy_key_runs_once_and_gets_its_own_outcome(int members)
