@@ -149,8 +149,10 @@ long_releases() {
   run_root_tests releases-as-root 'Category=Long&Category=Root&FullyQualifiedName~.Releases.'
 }
 
+# The native applications are built without a network, with the compiler that the executable has downloaded.
 long_packages() {
-  build_beside "tests/$end_to_end" true && run_long_tests packages "$end_to_end" "$packaging"
+  build_beside "tests/$end_to_end" true && need_executable || return
+  run_long_tests packages "$end_to_end" "$packaging"
 }
 
 long_deployments() {

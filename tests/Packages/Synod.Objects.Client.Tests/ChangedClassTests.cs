@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Synod.Objects.Client.Records;
@@ -316,9 +317,11 @@ public sealed class ChangedClassTests
     }
 
     [JsonDerivedType(typeof(Rates), "rates")]
+    [SuppressMessage("Performance", "CA1852", Justification = "JSON refuses a sealed type as polymorphic.")]
     private class Rates : List<double>;
 
     [JsonDerivedType(typeof(ShortRates), "rates")]
+    [SuppressMessage("Performance", "CA1852", Justification = "JSON refuses a sealed type as polymorphic.")]
     private class ShortRates : List<float>;
 
     private sealed class CalculatingOrder : Order

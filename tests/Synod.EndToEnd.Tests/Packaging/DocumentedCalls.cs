@@ -209,7 +209,7 @@ internal static class DocumentedCalls
             public int Apply(Tags state) => (state.All["a"] = new(StringComparer.OrdinalIgnoreCase) { "x" }).Count;
         }
 
-        [JsonSerializable(typeof(Meter)), JsonSerializable(typeof(Measure))]
+        [JsonSerializable(typeof(int)), JsonSerializable(typeof(Meter)), JsonSerializable(typeof(Measure))]
         [JsonSerializable(typeof(HashSet<string>)), JsonSerializable(typeof(Tag))]
         [JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Order)), JsonSerializable(typeof(NewerOrder))]
         internal sealed partial class OrdersJson : JsonSerializerContext;
