@@ -11,6 +11,7 @@ using Synod.Hosting.Channels;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 using Synod.Paxos;
+using Synod.Transport.Tls;
 using Synod.ZooKeeper.Clients;
 using Synod.ZooKeeper.Protocol;
 using Synod.ZooKeeper.Sessions;
@@ -55,6 +56,10 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         _memory = new RequestMemory(api.Requests);
         _handler = new ClientHandler(api.Store.Service, this, ConnectionUser.IdentitiesOf(connection));
         (_channel.Outbox.AheadBytesMax, _channel.Outbox.RoomAgain) = (AheadBytesMax, _handler.Wake);
+        if (connection.Features.Get<TlsConnection>() is not null)
+        {
+            _channel.Outbox.SeparatesLastByte = MayHaveSeveralFrames;
+        }
         (_warnings, Figures) = (new ConnectionWarnings(api.Log, Address), new ConnectionFigures(Address, api.Traffic));
     }
 
@@ -154,6 +159,14 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     public void Close(string? reason) => _channel.Close(reason);
 
     public void Dispose() => _memory.Close();
+
+    /// <summary>
+    /// kazoo reads one frame each time its socket is readable, and misses a frame that TLS has decrypted with an earlier
+    /// one. A further record keeps the socket readable until the last frame is read.
+    /// </summary>
+    private static bool MayHaveSeveralFrames(ReadOnlyMemory<byte> bytes) =>
+        !BinaryPrimitives.TryReadInt32BigEndian(bytes.Span, out var length)
+        || length != bytes.Length - Frames.LengthBytes;
 
     private bool Queue(ReadOnlySpan<byte> bytes)
     {

@@ -50,6 +50,9 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     /// <summary>Further bytes that the API has taken from the budget for this client.</summary>
     public Func<long> HeldBytes { get; set; } = static () => 0;
 
+    /// <summary>Whether the last byte of these bytes needs a write, and so a TLS record, of its own.</summary>
+    public Func<ReadOnlyMemory<byte>, bool>? SeparatesLastByte { get; set; }
+
     public long UnsentBytes => Volatile.Read(ref _unsent);
 
     public bool IsAborted => Volatile.Read(ref _isAborted) != 0;
@@ -254,7 +257,16 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
         stall?.Dispose();
     }
 
-    private ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> bytes)
+    private ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> bytes) =>
+        SeparatesLastByte?.Invoke(bytes) == true ? WriteTwiceAsync(bytes) : WriteOnceAsync(bytes);
+
+    private async ValueTask<FlushResult> WriteTwiceAsync(ReadOnlyMemory<byte> bytes)
+    {
+        var first = await WriteOnceAsync(bytes[..^1]).ConfigureAwait(false);
+        return first.IsCompleted || first.IsCanceled ? first : await WriteOnceAsync(bytes[^1..]).ConfigureAwait(false);
+    }
+
+    private ValueTask<FlushResult> WriteOnceAsync(ReadOnlyMemory<byte> bytes)
     {
         if (!_channel.Threads.IsBuffered)
         {
