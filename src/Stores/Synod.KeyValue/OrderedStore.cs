@@ -297,6 +297,9 @@ internal sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, 
     /// <inheritdoc cref="VersionTable.Steps"/>
     internal long Steps => _space.Versions.Steps;
 
+    /// <summary>Counts the work of a sink, so that its read pauses earlier.</summary>
+    internal void CountSteps(int steps) => _space.Versions.Steps += steps;
+
     /// <summary>Whether the effect of a command is within the limit of <see cref="StoreWork"/> now.</summary>
     internal bool IsLight(ReadOnlySpan<byte> command) => StoreWork.StepsOf(command, _space) <= StoreWork.StepsMax;
 

@@ -28,7 +28,7 @@ internal sealed class LockMember
         var identity = new ApiIdentity(node);
         Life = life;
         _renewals = new LeaseRenewals(node, time);
-        _queue = new OwnershipQueue(new StoreAccess(node, Caller.Anonymous), _renewals, time);
+        _queue = new OwnershipQueue(new StoreAccess(node, Caller.Anonymous), new WaiterLeases(_renewals, time), time);
         _locks = new LockService(_queue, identity);
         _elections = new ElectionService(_queue, identity);
         _keys = new KvService(node, identity, new EtcdApiOptions());

@@ -33,7 +33,7 @@ internal readonly record struct QueueEntry(ReadOnlyMemory<byte> Key, long Create
 /// only the call that has created a key deletes it, and only while it waits: see <see cref="QueueCleanup"/>. Another
 /// call that loses the key in this way enters the queue again.
 /// </remarks>
-internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals, TimeProvider time)
+internal sealed class OwnershipQueue(StoreAccess access, WaiterLeases waiters, TimeProvider time)
 {
     /// <summary>The time to live of a lease that is created because the request has none.</summary>
     public const long OwnLeaseTtlSeconds = 60;
@@ -168,8 +168,7 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
     private async Task<QueuePosition?> WaitAsync(
         ReadOnlyMemory<byte> name, QueueEntry mine, CancellationToken cancelled)
     {
-        using var done = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-        Task? renewing = null;
+        var isRenewed = false;
         try
         {
             // This node has just applied the caller's write, so its state includes all that preceded the call. After a
@@ -186,7 +185,11 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
                 {
                     return position;
                 }
-                renewing ??= new WaiterLease(access, renewals, time, mine).KeepAliveAsync(done.Token);
+                if (!isRenewed)
+                {
+                    waiters.Add(access, mine);
+                    isRenewed = true;
+                }
                 await access.WaitForChangeAsync(
                     [WatchRange.Single(before.Key), WatchRange.Single(mine.Key)], position.Revision + 1,
                     deletesOnly: true, time, cancelled).ConfigureAwait(false);
@@ -194,10 +197,9 @@ internal sealed class OwnershipQueue(StoreAccess access, LeaseRenewals renewals,
         }
         finally
         {
-            await done.CancelAsync().ConfigureAwait(false);
-            if (renewing is not null)
+            if (isRenewed)
             {
-                await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                waiters.Remove(access, mine);
             }
         }
     }

@@ -5,6 +5,7 @@ using Synod.Api.Etcd.Gateway;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Leases;
 using Synod.Api.Etcd.Metrics;
+using Synod.Api.Etcd.Streaming;
 using Synod.Api.Etcd.Watching;
 using Synod.Engine.Requests;
 using Synod.Hosting.Http;
@@ -40,6 +41,7 @@ internal sealed class ApiServices : IDisposable
         var identity = new ApiIdentity(node);
         var kv = new KvService(node, identity, options);
         var renewals = new LeaseRenewals(node, time);
+        var waiters = new WaiterLeases(renewals, time);
         var refusals = host.RefusalsOf("etcd");
         _leader = new LeaderRequirement(node, options, host);
         var streams = new WatchStreams(node, identity, options, time, logger);
@@ -54,6 +56,7 @@ internal sealed class ApiServices : IDisposable
             .. ElectionService.MethodsOf(Service("v3electionpb.Election"), caller => new(Queue(caller), identity)),
             .. direct.Select(static method => method.Method),
             new UnaryMethod(Service(KvService.Name), "Compact", kv.Compact),
+            new RangeStreamMethod(Service(KvService.Name), kv.RangeStream),
             new WatchMethod(Service("etcdserverpb.Watch"), streams) { WaitsForOthers = true },
             .. new MaintenanceService(
                 node, identity, time, options.QuotaOf ?? (_ => options.StoreQuotaBytes), options.SnapshotSent)
@@ -85,7 +88,7 @@ internal sealed class ApiServices : IDisposable
         DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
             new(new UnaryMethod(Service(KvService.Name), name, begin), begin);
 
-        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), renewals, time);
+        OwnershipQueue Queue(Caller caller) => new(new StoreAccess(node, caller), waiters, time);
     }
 
     /// <summary>The methods of all services.</summary>

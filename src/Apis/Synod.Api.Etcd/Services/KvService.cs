@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Hosting;
 using Synod.Api.Etcd.Protocol;
+using Synod.Api.Etcd.Streaming;
 using Synod.Coordination;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
@@ -36,6 +37,23 @@ internal sealed class KvService(INode node, ApiIdentity identity, EtcdApiOptions
         }
         refusal = StoreErrors.StatusOf(CommandValidation.Range(query));
         return refusal.IsOk ? new RangeCall(message.ToArray(), !serializable, answer, identity) : null;
+    }
+
+    /// <summary>It refuses the same requests as etcd, whose clients then call <see cref="Range"/>.</summary>
+    public RangeParts? RangeStream(ReadOnlySpan<byte> message, PooledBuffer _, out GrpcStatus refusal)
+    {
+        if (!KvRequests.TryReadRange(message, out var query, out var serializable))
+        {
+            refusal = EtcdErrors.Unparsable;
+            return null;
+        }
+        refusal = StoreErrors.StatusOf(CommandValidation.Range(query));
+        if (refusal.IsOk && (query.IsSorted || query.IsFiltered))
+        {
+            var feature = query.IsSorted ? "custom sort orders" : "revision filters";
+            refusal = new GrpcStatus(GrpcCode.Unimplemented, $"RangeStream does not support {feature}");
+        }
+        return refusal.IsOk ? new RangeParts(message.ToArray(), !serializable, identity) : null;
     }
 
     public IStoreCall? Put(ReadOnlySpan<byte> message, PooledBuffer answer, out GrpcStatus refusal)

@@ -7,7 +7,7 @@ using Synod.Paxos;
 
 namespace Synod.Api.Etcd.Streaming;
 
-/// <summary>Sends an answer with <see cref="StreamedParts"/> as fast as its client reads.</summary>
+/// <summary>Sends an answer and its <see cref="StreamedParts"/> as fast as its client reads.</summary>
 /// <param name="node">Copies the pieces from the store.</param>
 /// <param name="write">Sends a piece. Its result is false if the client has left.</param>
 /// <param name="abort">Aborts the call. A status cannot follow a part of a message.</param>
@@ -27,7 +27,10 @@ internal sealed class AnswerStream(INode node, Func<ReadOnlyMemory<byte>, Task<b
     /// <summary>Returns whether the whole answer was sent. The caller then returns its buffer.</summary>
     public async Task<bool> SendAsync(PooledBuffer answer)
     {
-        var parts = answer.Streamed!;
+        if (answer.Streamed is not { } parts)
+        {
+            return await WriteAsync(answer.WrittenMemory, answer.Budget!).ConfigureAwait(false);
+        }
         var (offset, streamed) = (0, 0L);
         foreach (var part in parts.All)
         {

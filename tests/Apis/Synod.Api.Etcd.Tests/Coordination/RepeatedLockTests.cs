@@ -28,7 +28,8 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
     private readonly CancellationTokenSource _givesUp = new();
 
     private OwnershipQueue Queue => new(
-        new StoreAccess(_node, Caller.Anonymous), new LeaseRenewals(_node, TimeProvider.System), TimeProvider.System);
+        new StoreAccess(_node, Caller.Anonymous),
+        new WaiterLeases(new LeaseRenewals(_node, TimeProvider.System), TimeProvider.System), TimeProvider.System);
 
     public async Task InitializeAsync()
     {

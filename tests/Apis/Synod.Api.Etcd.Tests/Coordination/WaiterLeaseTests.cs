@@ -43,7 +43,7 @@ public sealed class WaiterLeaseTests : IDisposable
         await PutAsync("wanted/1", "", Other);
         await PutAsync("taken/1", value, Other);
         var pauses = new Pauses();
-        var queue = new OwnershipQueue(Store, new LeaseRenewals(_node, TimeProvider.System), pauses);
+        var queue = QueueWith(pauses);
         var waiting = queue.AcquireAsync("wanted"u8.ToArray(), Mine, default, GrpcStatus.Cancelled, default);
         var endPause = await pauses.NextAsync();
         await PutAsync(key, value, Mine);
@@ -61,6 +61,46 @@ public sealed class WaiterLeaseTests : IDisposable
         Assert.Equal(isRenewed ? null : typeof(CallRefusedException), failure?.GetType());
     }
 
+    [Fact]
+    public async Task The_calls_of_one_lease_share_their_renewals_until_one_of_them_gets_its_lock()
+    {
+        const int Locks = 200;
+        await Store.WriteAsync<LeaseGrantOutcome>(writer => writer.LeaseGrant(new LeaseGrant(Other, 100 * TtlSeconds)));
+        await Store.WriteAsync<LeaseGrantOutcome>(writer => writer.LeaseGrant(new LeaseGrant(Mine, TtlSeconds)));
+        var pauses = new Pauses();
+        var queue = QueueWith(pauses);
+        var waiting = new List<Task<QueueEntry>>();
+        for (var index = 0; index < Locks; index++)
+        {
+            await PutAsync($"lock{index}/1", "", Other);
+            var name = Encoding.UTF8.GetBytes($"lock{index}");
+            waiting.Add(queue.AcquireAsync(name, Mine, default, GrpcStatus.Cancelled, default));
+        }
+        await Eventually.HoldsAsync(() => Store.ReadAsync(
+            static (_, _) => true, static store => store.KeysOfLease(Mine).Count == Locks, default));
+
+        for (var renewal = 0; renewal < 6; renewal++)
+        {
+            var endPause = await pauses.NextAsync();
+            Assert.Equal(0, pauses.Count);
+            await _node.AdvanceLeaseTimeAsync(Pause);
+            endPause();
+        }
+        var endLastPause = await pauses.NextAsync();
+        Assert.DoesNotContain(waiting, static call => call.IsCompleted);
+
+        await Store.WriteAsync<DeleteOutcome>(writer => writer.DeleteRange(new() { Key = "lock0/1"u8 }));
+        await waiting[0].WaitAsync(Deadlines.Call);
+        await _node.AdvanceLeaseTimeAsync(Pause);
+        endLastPause();
+        await pauses.NextAsync();
+        await _node.AdvanceLeaseTimeAsync(Pause * 2.5);
+        await Assert.ThrowsAsync<CallRefusedException>(() => waiting[1].WaitAsync(Deadlines.Call));
+    }
+
+    private OwnershipQueue QueueWith(Pauses pauses) =>
+        new(Store, new WaiterLeases(new LeaseRenewals(_node, TimeProvider.System), pauses), pauses);
+
     private Task<PutOutcome> PutAsync(string key, string value, long lease) => Store.WriteAsync<PutOutcome>(
         writer => writer.Put(new PutOperation
         {
@@ -73,6 +113,8 @@ public sealed class WaiterLeaseTests : IDisposable
     private sealed class Pauses : TimeProvider
     {
         private readonly Channel<Action> _ends = Channel.CreateUnbounded<Action>();
+
+        public int Count => _ends.Reader.Count;
 
         public Task<Action> NextAsync() => _ends.Reader.ReadAsync().AsTask().WaitAsync(Deadlines.Call);
 

@@ -120,7 +120,7 @@ public sealed class CallTests : IAsyncLifetime
 
     [Theory]
     [InlineData("/etcdserverpb.None/UserList", "unknown service etcdserverpb.None")]
-    [InlineData("/etcdserverpb.KV/RangeStream", "unknown method RangeStream for service etcdserverpb.KV")]
+    [InlineData("/etcdserverpb.KV/Append", "unknown method Append for service etcdserverpb.KV")]
     [InlineData("/nothing", "malformed method name: /nothing")]
     public async Task An_unknown_method_is_refused_as_unimplemented_without_a_body(string path, string message)
     {
