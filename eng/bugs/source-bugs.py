@@ -566,7 +566,8 @@ REDIS_BUGS = [
     ("redis: pipeline without order", "the commands of a pipeline take effect in any order", [
         (REDIS + "RedisApi.cs", "_options.OrdersPipelines)", "_options.OrdersPipelines && !BUG)")]),
     ("redis: guessed failure", "an unknown outcome is reported as not executed", [
-        (REDIS + "Connections/FailureText.cs", '_ => "UNKNOWN', '_ when BUG => "TRYAGAIN later",\n        _ => "UNKNOWN')]),
+        (REDIS + "Connections/FailureText.cs", "_ => KnownErrors.UnknownOutcome",
+         '_ when BUG => "TRYAGAIN later",\n        _ => KnownErrors.UnknownOutcome')]),
     ("redis: WATCH outlives its client", "the watches of a closed connection hold their registers for ever", [
         (REDIS + "Connections/RedisConnection.cs", "session.Export?.Dispose();\n            session.Transaction.Discard();",
          "session.Export?.Dispose();\n"
