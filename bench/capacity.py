@@ -26,7 +26,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
-import s3
+import s3_load
 import s3_stores
 from s3_stores import BUCKET, Store, output_of, until_done
 
@@ -221,14 +221,14 @@ def processor_times(cluster: Cluster) -> tuple[float, float]:
     store, times = cluster.store, []
     puts = cluster.member_bytes // SHORT_BYTES * 3 // 10
     progress("measuring puts and gets")
-    for number in range(s3.CONNECTIONS):
+    for number in range(s3_load.CONNECTIONS):
         store.request(number, "PUT", f"{BUCKET}/read-{number}", os.urandom(SHORT_BYTES))
     for method, count in ("PUT", puts), ("GET", 4 * puts):
-        s3.small(store, method, SHORT_BYTES, 600, count // 5)
+        s3_load.small(store, method, SHORT_BYTES, 600, count // 5)
         before = store.processor_seconds()
-        s3.small(store, method, SHORT_BYTES, 600, count)
+        s3_load.small(store, method, SHORT_BYTES, 600, count)
         times.append(1000 * (store.processor_seconds() - before) / count)
-    cluster.stored_bytes += (s3.CONNECTIONS + puts + puts // 5) * SHORT_BYTES
+    cluster.stored_bytes += (s3_load.CONNECTIONS + puts + puts // 5) * SHORT_BYTES
     return times[0], times[1]
 
 

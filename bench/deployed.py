@@ -22,7 +22,6 @@ from typing import Any, NamedTuple
 
 import faults
 import harness
-from two_builds import processor_seconds
 
 KEY, VALUE = b"bench/key", b"x" * 256
 USER = {"name": "bench", "password": "bench-password"}
@@ -121,6 +120,14 @@ def write_request(path: str, method: str) -> None:
 
 def revision_of(node: Any) -> int:
     return int(node.post("/v3/kv/range", {"key": text_of(KEY)}, CALL_SECONDS)["header"]["revision"])
+
+
+def processor_seconds(cluster: Any) -> float:
+    ticks = 0
+    for node in cluster.nodes:
+        with open(f"/proc/{node.process.pid}/stat", encoding="utf-8") as stat:
+            ticks += sum(map(int, stat.read().rpartition(")")[2].split()[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 def client_seconds() -> float:

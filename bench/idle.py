@@ -16,14 +16,21 @@ from typing import Any, NamedTuple
 
 import faults
 import harness
-from two_builds import APIS, PORTS_OF_A_CLUSTER, port_of, processes
 
 SETTLE_SECONDS = 15
+PORTS_OF_A_CLUSTER = 50
+
+# The scheme of each API, and the distance of its port from that for etcd clients.
+APIS = {"zookeeper": ("zookeeper", 5), "zeo": ("zeo", 10), "s3": ("http", 15), "redis": ("redis", 40)}
 
 
 class Usage(NamedTuple):
     nanoseconds: int
     wake_ups: int
+
+
+def processes(cluster: Any) -> list[int]:
+    return [node.process.pid for node in cluster.nodes]
 
 
 def usage_of_threads(cluster: Any) -> dict[tuple[str, str], Usage]:
@@ -88,9 +95,10 @@ def measure(clusters: dict[str, Any], options: argparse.Namespace) -> None:
 
 def serve_all_stores(cluster: Any) -> None:
     for node in cluster.nodes:
-        harness.need_ports(port_of(api, node) for api in APIS)
+        harness.need_ports(node.client + offset for _, offset in APIS.values())
         node.program = node.program + [
-            f"--listen-{api}-urls={APIS[api].scheme}://127.0.0.1:{port_of(api, node)}" for api in APIS]
+            f"--listen-{api}-urls={scheme}://127.0.0.1:{node.client + offset}"
+            for api, (scheme, offset) in APIS.items()]
 
 
 def main() -> None:

@@ -13,7 +13,7 @@ import time
 import zlib
 
 import harness
-from objects import ZERO, connect
+from zeo_client import ZERO, connect
 
 with harness.packages("msgpack"):
     import msgpack

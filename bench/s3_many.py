@@ -11,7 +11,7 @@ import urllib.request
 from collections.abc import Callable
 
 import harness
-import s3
+import s3_load
 import s3_stores
 from s3_stores import BUCKET, NODES, Store
 
@@ -57,13 +57,13 @@ def main() -> None:
                         help="of each; above 4096 they are chunks (default: %(default)s)")
     options = parser.parse_args()
     count, base = options.objects, options.port_base
-    if options.bytes < s3.RANDOM_BYTES:
-        parser.error(f"--bytes must be at least {s3.RANDOM_BYTES}, so that all contents differ")
+    if options.bytes < s3_load.RANDOM_BYTES:
+        parser.error(f"--bytes must be at least {s3_load.RANDOM_BYTES}, so that all contents differ")
     harness.need_ports(range(base, base + 9))
     with (harness.data_folder(options.data) as root,
           s3_stores.synod(options.synod, root, base, "--s3-collect-interval", "24h") as store):
         print(f"{count} objects; the processor time is that of all three nodes")
-        timed(store, "puts", lambda: s3.small(store, "PUT", options.bytes, 1e9, count))
+        timed(store, "puts", lambda: s3_load.small(store, "PUT", options.bytes, 1e9, count))
         print(f"  resident memory of a node: {resident_mib(store)} MiB")
         timed(store, "first 1,000 keys", lambda: store.request(0, "GET", BUCKET))
         timed(store, "all keys", lambda: list_all(store, count + 1))

@@ -1,4 +1,4 @@
-"""Three nodes of Synod, MinIO or Garage for bench/s3.py, and signed requests to them."""
+"""The nodes of an object store, and signed requests to them."""
 # mypy: allow-untyped-calls
 import contextlib
 import dataclasses
@@ -18,7 +18,6 @@ from typing import TypeVar
 import harness
 
 NODES = range(3)
-PEER_ADDRESS = "10.77.0.1"  # MinIO refuses loopback addresses for its peers.
 IN_NAMESPACE = "SYNOD_BENCH_NAMESPACE"
 REGION = "us-east-1"
 BUCKET = "/bench"
@@ -35,7 +34,6 @@ def enter_namespace() -> None:
         os.environ[IN_NAMESPACE] = "1"
         os.execvp("unshare", ["unshare", "-n" if os.geteuid() == 0 else "-rn", sys.executable, *sys.argv])
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    subprocess.run(["ip", "address", "add", f"{PEER_ADDRESS}/32", "dev", "lo"], check=True)
 
 
 def until_done(action: Callable[[], T]) -> T:
@@ -137,21 +135,6 @@ def synod(program: str, root: str, base: int, *flags: str) -> Iterator[Store]:
         yield store
 
 
-@contextlib.contextmanager
-def minio(program: str, root: str, base: int) -> Iterator[Store]:
-    """One drive on each node: two parts of data and one of parity."""
-    drives, secret = [f"http://{PEER_ADDRESS}:{base + n}{root}/minio{n}" for n in NODES], secrets.token_hex(16)
-    commands = [[program, "server", "--quiet", "--certs-dir", f"{root}/certs", "--address", f":{base + n}", *drives]
-                for n in NODES]
-    # MINIO_CI_CD lets the drives share the root disk.
-    settings = {"MINIO_ROOT_USER": "bench", "MINIO_ROOT_PASSWORD": secret, "MINIO_UPDATE": "off",
-                "MINIO_BROWSER": "off", "MINIO_CI_CD": "1", "HOME": root}
-    with running(Store("MinIO", [base + n for n in NODES], commands, settings, "bench", secret)) as store:
-        until_done(lambda: store.request(0, "PUT", BUCKET))
-        store.wait_until_serving()
-        yield store
-
-
 def configure_garage(root: str, n: int, port: int, peer_port: int, secret: str) -> str:
     """Three copies, with syncs of data and metadata. Returns the path of the node's file."""
     with open(f"{root}/garage{n}.toml", "w", encoding="utf-8") as file:
@@ -161,24 +144,3 @@ def configure_garage(root: str, n: int, port: int, peer_port: int, secret: str) 
                    f'rpc_bind_addr = "127.0.0.1:{peer_port}"\nrpc_public_addr = "127.0.0.1:{peer_port}"\n'
                    f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "127.0.0.1:{port}"\n')
         return file.name
-
-
-@contextlib.contextmanager
-def garage(program: str, root: str, base: int) -> Iterator[Store]:
-    secret = secrets.token_hex(32)
-    tools = [[program, "-c", configure_garage(root, n, base + n, base + 3 + n, secret)] for n in NODES]
-    store = Store("Garage", [base + n for n in NODES], [[*tool, "server"] for tool in tools], {"RUST_LOG": "error"},
-                  f"GK{secrets.token_hex(12)}", secrets.token_hex(32))
-    with running(store):
-        for n, tool in enumerate(tools):
-            node = until_done(functools.partial(output_of, *tool, "node", "id", "-q")).strip()
-            if n > 0:
-                until_done(functools.partial(output_of, *tools[0], "node", "connect", node))
-            until_done(functools.partial(
-                output_of, *tools[0], "layout", "assign", "-z", f"zone{n}", "-c", "100G", node.partition("@")[0]))
-        output_of(*tools[0], "layout", "apply", "--version", "1")
-        until_done(lambda: output_of(*tools[0], "key", "import", "--yes", store.key, store.secret))
-        output_of(*tools[0], "bucket", "create", BUCKET[1:])
-        output_of(*tools[0], "bucket", "allow", "--read", "--write", BUCKET[1:], "--key", store.key)
-        store.wait_until_serving()
-        yield store

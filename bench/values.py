@@ -23,7 +23,6 @@ VALUE_BYTES = 4000
 ETCD_QUOTA_BYTES = 8 << 30
 REFILL_SECONDS_MAX = 1800
 HASH_SECONDS_MAX = 1800
-FAN_OUT_ROUNDS = 2
 
 
 class Peak:
@@ -94,9 +93,6 @@ def restart(node: faults.Node, members: str) -> float:
 
 def measure_cluster(arguments: argparse.Namespace, cluster: faults.Cluster) -> None:
     cluster.start()
-    for _ in range(FAN_OUT_ROUNDS if arguments.fan_out else 0):
-        subprocess.run([arguments.fan_out, ",".join(f"127.0.0.1:{node.client}" for node in cluster.nodes),
-                        "1000", "100", "3", process_ids(cluster.nodes)], check=True)
     fill(arguments, cluster.nodes)
     print("gets:", load(arguments, cluster.nodes, "get", "--seconds", "5"), flush=True)
     times = [restart(node, cluster.text) for node in cluster.nodes]
@@ -148,8 +144,6 @@ def main() -> None:
     parser.add_argument("--memory", type=harness.positive, metavar="MIB",
                         help="the heap gets three quarters of it, as in a container")
     parser.add_argument("--no-refill", action="store_true", help="with --memory: needs a third of the disk space")
-    parser.add_argument("--fan-out", type=harness.executable, metavar="PATH",
-                        help="first run this build of Synod.Api.Etcd.FanOut on each cluster")
     arguments = parser.parse_args()
     limit = ["env", f"DOTNET_GCHeapHardLimit={(arguments.memory << 20) // 4 * 3:x}"] if arguments.memory else []
     systems = {"synod": [*limit, arguments.synod, "serve"]}

@@ -1,15 +1,13 @@
 #!/usr/bin/env python3
 """Compares three members of Debian's ZooKeeper with three of Synod, one cluster after the other.
 
-It measures writes and reads of 256 bytes, the memory with many nodes, and the longest pause of writes after kill -9 of
-the leader, while many sessions have a watch each. Both servers sync their logs. The client reconnects without a pause.
+It measures the memory with many nodes, and the longest pause of writes after kill -9 of the leader, while many
+sessions have a watch each. Both servers sync their logs. The client reconnects without a pause.
 """
 
 import argparse
 import asyncio
-import collections
 import contextlib
-import functools
 import itertools
 import os
 import resource
@@ -28,7 +26,7 @@ PORTS = 9
 CONNECTIONS = 8
 TIMEOUT_MS = 30_000
 PATIENCE = 300
-CREATE, EXISTS, GET_DATA, SET_DATA, PING = 1, 3, 4, 5, 11
+CREATE, EXISTS, SET_DATA, PING = 1, 3, 5, 11
 EVENT_XID, PING_XID = -1, -2
 Request = Callable[[int], bytes]
 
@@ -49,14 +47,8 @@ def create(path: str) -> bytes:
     return frame(CREATE, path, VALUE + OPEN_ACL + bytes(4))
 
 
-@functools.cache
 def write(key: int) -> bytes:
     return frame(SET_DATA, f"/{key}", VALUE + struct.pack(">i", -1))
-
-
-@functools.cache
-def read(key: int) -> bytes:
-    return frame(GET_DATA, f"/{key}", b"\0")
 
 
 class SessionExpired(Exception):
@@ -99,13 +91,11 @@ class Session:
         self.rest = data[at:]
         return xids
 
-    async def pipeline(self, request: Request, keys: Iterator[int], window: int, latencies: list[float]) -> None:
-        sent: collections.deque[float] = collections.deque()
-        while (frames := [request(key) for key in itertools.islice(keys, window - len(sent))]) or sent:
-            sent.extend([time.monotonic()] * len(frames))
+    async def pipeline(self, request: Request, keys: Iterator[int], window: int) -> None:
+        unanswered = 0
+        while (frames := [request(key) for key in itertools.islice(keys, window - unanswered)]) or unanswered:
             self.writer.write(b"".join(frames))
-            replies, now = await self.receive(), time.monotonic()
-            latencies.extend(now - sent.popleft() for _ in replies)
+            unanswered += len(frames) - len(await self.receive())
 
     async def watch(self, watching: asyncio.Event) -> bool:
         """Keeps the session and a watch on /watched until the event. Returns False if the session expires before."""
@@ -129,21 +119,12 @@ class Session:
             self.writer.close()
 
 
-async def load(ports: list[int], request: Request, keys: Iterator[int], in_flight: int) -> str:
-    sessions = [Session(ports, number) for number in range(min(CONNECTIONS, in_flight))]
+async def load(ports: list[int], request: Request, keys: Iterator[int], in_flight: int) -> None:
+    sessions = [Session(ports, number) for number in range(CONNECTIONS)]
     await asyncio.gather(*(session.connect() for session in sessions))
-    latencies: list[float] = []
-    began = time.monotonic()
-    await asyncio.gather(*(each.pipeline(request, keys, in_flight // len(sessions), latencies) for each in sessions))
-    rate = len(latencies) / (time.monotonic() - began)
+    await asyncio.gather(*(session.pipeline(request, keys, in_flight // CONNECTIONS) for session in sessions))
     for session in sessions:
         session.writer.close()
-    return f"{rate:,.0f}/s, p99 {sorted(latencies)[len(latencies) * 99 // 100] * 1000:.1f} ms"
-
-
-def keys_for(seconds: float) -> Iterator[int]:
-    end = time.monotonic() + seconds
-    return itertools.takewhile(lambda _: time.monotonic() < end, itertools.cycle(range(1000)))
 
 
 async def leader_among(ports: list[int]) -> int:
@@ -170,12 +151,12 @@ async def fail_over(ports: list[int], members: list["subprocess.Popen[bytes]"], 
     longest, last, end = 0.0, time.monotonic(), time.monotonic() + 6
     while last < end or not all(flag.is_set() for flag in flags):
         try:
-            await session.pipeline(write, iter([0]), 1, [])
+            await session.pipeline(write, iter([0]), 1)
             longest, last = max(longest, time.monotonic() - last), time.monotonic()
         except (OSError, EOFError):
             session = Session(ports, leader + 1)
             await session.connect()
-    await session.pipeline(lambda _: frame(SET_DATA, "/watched", VALUE + struct.pack(">i", -1)), iter([0]), 1, [])
+    await session.pipeline(lambda _: frame(SET_DATA, "/watched", VALUE + struct.pack(">i", -1)), iter([0]), 1)
     alive = sum(await asyncio.gather(*watchers))
     return f"{longest * 1000:,.0f} ms; {alive:,} of {count:,} sessions stayed alive and got their event"
 
@@ -189,11 +170,6 @@ async def measure(name: str, members: list["subprocess.Popen[bytes]"], options: 
     ports = [options.port_base + number for number in range(3)]
     await asyncio.wait_for(leader_among(ports), PATIENCE)
     await load(ports, lambda key: create(f"/{key}" if key >= 0 else "/watched"), iter(range(-1, 1000)), 64)
-    for kind, request in ("writes", write), ("reads", read):
-        await load(ports, request, keys_for(options.warmup), 256)
-        for in_flight in 64, 256:
-            result = await load(ports, request, keys_for(options.seconds), in_flight)
-            print(f"{name}: {kind}, {in_flight} in flight: {result}", flush=True)
     await load(ports, lambda key: create(f"/{key % 1000}/{key}"), iter(range(options.nodes)), 256)
     print(f"{name}: resident MB with {options.nodes:,} nodes: {[resident_megabytes(each) for each in members]}")
     result = await asyncio.wait_for(fail_over(ports, members, options.sessions), PATIENCE)
@@ -225,8 +201,6 @@ def synod_command(folder: str, number: int, options: argparse.Namespace) -> list
 
 def main() -> None:
     parser = harness.parser(__doc__, 27400, PORTS)
-    parser.add_argument("--seconds", type=harness.positive, default=10, help="of each load (default: %(default)s)")
-    parser.add_argument("--warmup", type=harness.positive, default=30, help="in seconds (default: %(default)s)")
     parser.add_argument("--nodes", type=harness.positive, default=1_000_000, help="(default: %(default)s)")
     parser.add_argument("--sessions", type=harness.positive, default=10_000, help="(default: %(default)s)")
     parser.add_argument("--heap", default="1500m", help="of each ZooKeeper server (default: %(default)s)")

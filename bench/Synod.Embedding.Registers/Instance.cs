@@ -18,13 +18,10 @@ internal static class Instance
             options.Members[$"n{i}"] = $"http://127.0.0.1:{Processes.FirstPort + i}";
         }
         await using var node = await SynodNode.StartAsync(options);
-        while ((await ReadLineAsync())?.Split(' ') is [var load, var seconds, var inFlight])
+        while ((await ReadLineAsync())?.Split(' ') is [var load, var seconds])
         {
-            var results = load == "read"
-                ? [new((await node.Registers.GetAsync("hot", Json.Default.Int64))?.Value ?? 0)]
-                : await Task.WhenAll(ChangesOf(node, load).Select(change => Load.RunAsync(
-                    double.Parse(seconds, CultureInfo.InvariantCulture),
-                    int.Parse(inFlight, CultureInfo.InvariantCulture), change)));
+            var results = await Task.WhenAll(ChangesOf(node, load).Select(
+                change => Load.RunAsync(double.Parse(seconds, CultureInfo.InvariantCulture), change)));
             Console.WriteLine(JsonSerializer.Serialize(results, Json.Default.LoadArray));
         }
     }

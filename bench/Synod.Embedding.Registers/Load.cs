@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using StackExchange.Redis;
 using Synod.Client;
 
 namespace Synod.Embedding.Registers;
@@ -16,13 +15,7 @@ internal sealed record Load(long Done, long Failed = 0, double PauseMs = 0)
 
     public static string NextKey() => $"key{Random.Shared.Next(Keys)}";
 
-    public static async Task<Load> RunAsync(double seconds, int inFlight, Func<Task> change)
-    {
-        var all = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(_ => RepeatAsync(seconds, change)));
-        return new(all.Sum(each => each.Done), all.Sum(each => each.Failed), all.Max(each => each.PauseMs));
-    }
-
-    private static async Task<Load> RepeatAsync(double seconds, Func<Task> change)
+    public static async Task<Load> RunAsync(double seconds, Func<Task> change)
     {
         var time = Stopwatch.StartNew();
         long done = 0, failed = 0;
@@ -36,7 +29,7 @@ internal sealed record Load(long Done, long Failed = 0, double PauseMs = 0)
                 done++;
                 lastMs = time.Elapsed.TotalMilliseconds;
             }
-            catch (Exception e) when (e is SynodException or RedisException or TimeoutException)
+            catch (Exception e) when (e is SynodException or TimeoutException)
             {
                 failed++;
             }
