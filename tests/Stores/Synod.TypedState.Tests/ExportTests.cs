@@ -72,7 +72,7 @@ public sealed class ExportTests
 
     [Theory]
     [InlineData("\"Cents\"", "\"Tip\":1,\"Cents\"", "no property $.Tip")]
-    [InlineData("Fax", "Fxa", "$.Address.Fax is missing")]
+    [InlineData("Fax", "Fxa", "$.Address.Fax is missing, and 'Fxa' is unknown")]
     [InlineData("\"Ulm\"", "null", "Address.City cannot be null")]
     [InlineData("\"Out\"", "\"Booked, Out\"", "1 for Out")]
     [InlineData("\"Out\"", "7", "Stage cannot be 7")]

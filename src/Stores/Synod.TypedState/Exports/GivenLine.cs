@@ -24,8 +24,10 @@ internal sealed class GivenLine(ExportedRow line, RowFormat format, UnitOfWork w
     /// <summary>The upgrades that the line lacks.</summary>
     private IEnumerable<UpgradeShape> Upgrades => format.Upgrades.Skip((int)Version).Select(RowUpgrade.ShapeOf);
 
-    public static StateFormatException Missing(JsonObject owner, string name) =>
-        new($"{owner.GetPath()}.{name} is missing. Write every property that synod rows get shows.");
+    /// <summary>It also names an unknown property of the same object, because that is often a typing error.</summary>
+    public static StateFormatException Missing(JsonObject owner, string name, string? unknown = null) => new(
+        $"{owner.GetPath()}.{name} is missing{(unknown is null ? "" : $", and '{unknown}' is unknown")}. "
+        + "Write every property that synod rows get shows.");
 
     public JsonNode Upgraded(bool mustBeWhole)
     {
@@ -47,7 +49,7 @@ internal sealed class GivenLine(ExportedRow line, RowFormat format, UnitOfWork w
         {
             if (Array.Find(each.Layout.Properties, own => !each.Members.ContainsKey(own.Name)) is { } absent)
             {
-                throw Missing(each.Members, absent.Name);
+                throw Missing(each.Members, absent.Name, each.UnknownNames.FirstOrDefault());
             }
         }
         return Spelling.Normalize(value, ContractOfRow);
