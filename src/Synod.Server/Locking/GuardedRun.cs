@@ -9,7 +9,10 @@ namespace Synod.Server.Locking;
 internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSignals signals)
 {
     /// <summary>A shell can start children before it becomes this process.</summary>
-    private readonly List<int> _inherited = ProcessTree.Descendants().ConvertAll(static process => process.Id);
+    private readonly List<int> _inherited = ProcessTree.Collect(watched: 0).HasChildren
+        ? ProcessTree.Descendants().ConvertAll(static process => process.Id)
+        : [];
+
     private int _guard;
     private int? _guardExitCode;
 
@@ -103,7 +106,8 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
 
     private void AwaitTick()
     {
-        Thread.Sleep(LockGuard.Tick); // It polls, because .NET has no event for the end of an adopted process.
+        // It polls, because .NET has no event for the end of an adopted process.
+        ProcessTree.Sleep(LockGuard.Tick, _guardExitCode is null ? _guard : null);
         var children = ProcessTree.Collect(_guard);
         _guardExitCode ??= children.ExitCode;
         _inherited.RemoveAll(static process => !Signals.Exists(process)); // The command can get such an id.

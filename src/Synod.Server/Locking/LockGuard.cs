@@ -92,7 +92,8 @@ internal sealed class LockGuard(GuardStart start)
             {
                 Array.ForEach(_signals.Take(), passed => Signals.Send(command, passed));
             }
-            Thread.Sleep(Tick); // A blocking wait for a child would miss the end of the lease.
+            // A wait without a limit would miss the end of the lease.
+            ProcessTree.Sleep(Tick, exitCode is null ? command : null);
         }
     }
 

@@ -15,6 +15,8 @@ internal static partial class ProcessTree
     private const int NoHang = 1;
     private const int AlsoStopped = 2;
     private const int SignalBits = 0x7f;
+    private const int OpenProcessCall = 434; // pidfd_open
+    private const short Readable = 1;
 
     /// <summary>The <c>/proc</c> of another namespace would name the wrong processes.</summary>
     public static bool IsVisible => OperatingSystem.IsLinux()
@@ -70,6 +72,18 @@ internal static partial class ProcessTree
         }
     }
 
+    /// <summary>Sleeps for a time, or until a child ends that <see cref="Collect"/> has not reported yet.</summary>
+    public static void Sleep(TimeSpan time, int? child)
+    {
+        // poll ignores a negative descriptor. So it sleeps for the whole time if the kernel cannot watch a process.
+        var end = new PollEntry(child is { } id ? (int)syscall(OpenProcessCall, id, 0) : -1, Readable, 0);
+        _ = poll(ref end, 1, (int)time.TotalMilliseconds);
+        if (end.Descriptor >= 0)
+        {
+            _ = close(end.Descriptor);
+        }
+    }
+
     /// <returns>Null if the process has ended or is hidden.</returns>
     private static ProcessEntry? Read(int id)
     {
@@ -98,4 +112,15 @@ internal static partial class ProcessTree
 
     [LibraryImport("libc")]
     private static partial int waitpid(int process, out int status, int options);
+
+    [LibraryImport("libc")]
+    private static partial nint syscall(nint number, nint first, nint second);
+
+    [LibraryImport("libc")]
+    private static partial int poll(ref PollEntry entries, nuint count, int milliseconds);
+
+    [LibraryImport("libc")]
+    private static partial int close(int descriptor);
+
+    private readonly record struct PollEntry(int Descriptor, short Wanted, short Happened);
 }

@@ -7,6 +7,9 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>A lock that is released sooner needs no watch. The watch begins in the past, and misses nothing.</summary>
+    private static readonly TimeSpan WatchAfter = TimeSpan.FromMilliseconds(20);
+
     public Place Place => place;
 
     /// <summary>A text that no other owner of anything has.</summary>
@@ -70,6 +73,7 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
     /// <summary>Another client can delete or replace the key while the lease goes on.</summary>
     private async Task WatchKeyAsync(long revision)
     {
+        await Task.Delay(WatchAfter, place.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         for (var isFirst = true; !place.Lost.IsCancellationRequested; isFirst = false)
         {
             try
