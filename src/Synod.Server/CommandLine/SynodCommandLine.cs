@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Synod.Hosting.Backup;
 using Synod.Server.Commands;
-using Synod.Server.Serving.Apis;
 using Synod.Server.Setup;
 
 namespace Synod.Server.CommandLine;
@@ -51,7 +50,8 @@ internal static class SynodCommandLine
     {
         var words = EmptyWords.Separate(ServeCommand.WithTwoDashes(args));
         // No response files, because a key or a value may begin with "@".
-        var parsed = BuildRoot().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = BuildRootFor(args is [var first, ..] ? first : null)
+            .Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
         var asksForHelp = parsed.Action is not null && parsed.Action.ClearsParseErrors;
         var mistake = asksForHelp ? null
             : UnknownWords.Describe(parsed, words) ?? EmptyWords.Describe(parsed)
@@ -104,42 +104,15 @@ internal static class SynodCommandLine
     }
 
     /// <summary>All commands with their options.</summary>
-    public static RootCommand BuildRoot()
+    public static RootCommand BuildRoot() => BuildRootFor(name: null);
+
+    private static RootCommand BuildRootFor(string? name)
     {
         var root = new RootCommand(
             "Synod: a replicated store for clients of etcd, ZooKeeper, Redis, ZeroMQ, ZODB and S3.");
-        root.Add(SetupCommand.Build());
-        root.Add(InitCommand.Build());
-        root.Add(ServeCommand.Build());
-        root.Add(DevCommand.Build(ApiDescriptor.All));
-        root.Add(MemberCommand.Build());
-        root.Add(BackupCommands.Backup());
-        root.Add(BackupCommands.Restore());
-        root.Add(SnapshotCommand.Build());
-        root.Add(RecoverCommand.Build());
-        root.Add(RegisterCommand.Build());
-        root.Add(RowsCommand.Build());
-        root.Add(ObjectsCommand.Build());
-        root.Add(ZooKeeperCommand.Build());
-        root.Add(KeysCommand.Build());
-        root.Add(CertsCommand.Build());
-        root.Add(AccessKeyCommand.Build());
-        root.Add(AccessCommands.User());
-        root.Add(AccessCommands.Role());
-        root.Add(AccessCommands.Auth());
-        root.Add(UpkeepCommands.Alarm());
-        root.Add(UpkeepCommands.Compact());
-        root.Add(UpkeepCommands.Hash());
-        root.Add(LockCommand.Build());
-        root.Add(LearnCommand.Build());
-        foreach (var client in new[]
+        foreach (var command in CommandList.Build(name))
         {
-            ClientCommands.Put(), ClientCommands.Get(), ClientCommands.Delete(), ClientCommands.Watch(),
-            ClientCommands.Status(), ClientCommands.Check(), BenchCommand.Create(),
-        })
-        {
-            HelpWithExamples.MoveFromDescription(client);
-            root.Add(client);
+            root.Add(command);
         }
         root.SetAction(parsed =>
         {

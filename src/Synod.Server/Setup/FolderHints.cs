@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
 using Synod.Server.Trust;
@@ -16,7 +17,7 @@ internal static class FolderHints
         string[] targets = ["--endpoints", "--directory"];
         if (!Profile.IsLeftOut(parsed.CommandResult)
             || Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable)
-            || targets.Any(flag => parsed.GetResult(flag) is { Tokens.Count: > 0 }))
+            || parsed.Tokens.Any(token => token.Type == TokenType.Option && targets.Contains(token.Value)))
         {
             return null;
         }

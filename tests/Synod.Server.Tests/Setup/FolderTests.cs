@@ -144,6 +144,10 @@ public sealed class FolderTests : CommandTest
     }
 
     [Fact]
+    public void A_command_is_built_alone_under_its_own_name() => Assert.All(
+        CommandList.All, static each => Assert.Equal(each.Name, Assert.Single(CommandList.Build(each.Name)).Name));
+
+    [Fact]
     public async Task The_help_has_one_short_line_for_each_command()
     {
         var lines = (await SucceedAsync("--help")).Split('\n');
