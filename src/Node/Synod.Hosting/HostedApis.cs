@@ -22,7 +22,7 @@ internal static class HostedApis
         NodeLife life, NodeHostOptions options, NodeTls tls, SocketPoller? poller, OpenParts parts)
     {
         var (limits, keys, setup) = (life.Context.Limits, life.Keys, life.Context.Setup);
-        var roundTrips = parts.Add(new RoundTripSampler(keys.Node));
+        var roundTrips = new RoundTripSampler(keys.Node);
         var audit = parts.Add(new AuditTrail(setup.Loggers.CreateLogger(AuditTrail.Category), TimeProvider.System));
         var members = new MemberAudit(audit, keys.Service.Members);
         keys.Observer.MemberListChanged += () => members.Learned(keys.Service.Members);
@@ -30,6 +30,7 @@ internal static class HostedApis
         var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
         var checks = parts.Add(new Loops(life.Context.Machine, e => life.Context.Fault.ThreadFailed("checks", e)));
         http.RepeatShort = checks.RepeatShort;
+        checks.RepeatShort(RoundTripSampler.Interval, roundTrips.Sample);
         var (groups, registers) = (new GroupNodes(life.Stores), RegistersOf(life));
         var own = metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope));
         own.AddShares(limits.Ledger);

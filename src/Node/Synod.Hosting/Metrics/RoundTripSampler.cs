@@ -9,42 +9,31 @@ namespace Synod.Hosting.Metrics;
 /// Records the last round trip to each peer in a histogram once a second. Heartbeats measure it anyway, so the core
 /// does no extra work. A peer that does not answer gets no samples.
 /// </summary>
-internal sealed class RoundTripSampler : IDisposable
+internal sealed class RoundTripSampler(StateMachineNode node)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly StateMachineNode _node;
     private readonly ConcurrentDictionary<NodeId, Samples> _peers = [];
-    private readonly Timer _timer;
-
-    /// <summary>Starts to sample.</summary>
-    public RoundTripSampler(StateMachineNode node)
-    {
-        _node = node;
-        _timer = new Timer(static sampler => ((RoundTripSampler)sampler!).Sample(), this, Interval, Interval);
-    }
 
     /// <summary>The round trips to a peer.</summary>
     public DurationHistogram TimesOf(NodeId peer) => SamplesOf(peer).Times;
 
-    /// <inheritdoc/>
-    public void Dispose() => _timer.Dispose();
-
-    private Samples SamplesOf(NodeId peer) => _peers.GetOrAdd(peer, static _ => new Samples());
-
-    private void Sample()
+    /// <summary>Call it once in each <see cref="Interval"/>.</summary>
+    public void Sample()
     {
-        foreach (var peer in _node.Configuration.Members)
+        foreach (var peer in node.Configuration.Members)
         {
             var samples = SamplesOf(peer);
-            var measured = _node.RoundTripsMeasured(peer);
+            var measured = node.RoundTripsMeasured(peer);
             if (measured > 0 && measured != samples.Measured)
             {
                 samples.Measured = measured;
-                samples.Times.Record(_node.RoundTripOf(peer));
+                samples.Times.Record(node.RoundTripOf(peer));
             }
         }
     }
+
+    private Samples SamplesOf(NodeId peer) => _peers.GetOrAdd(peer, static _ => new Samples());
 
     private sealed class Samples
     {

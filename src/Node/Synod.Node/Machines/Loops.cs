@@ -1,3 +1,5 @@
+using Synod.Paxos;
+
 namespace Synod.Node.Machines;
 
 /// <summary>Runs async methods until it is disposed.</summary>
@@ -13,17 +15,17 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
 
     public void Start(Func<CancellationToken, Task> loop) => _running.Add(RunAsync(loop));
 
-    /// <summary>Repeats a step, with a pause before each.</summary>
-    public void Repeat(TimeSpan pause, Func<CancellationToken, Task> step) => Start(async stop =>
+    /// <summary>Repeats a step at the multiples of an interval, so that the loops of a node wake the pool together.</summary>
+    public void Repeat(TimeSpan interval, Func<CancellationToken, Task> step) => Start(async stop =>
     {
         while (true)
         {
-            await Task.Delay(AtLeastMin(pause), machine.Time, stop);
+            await Task.Delay(AtLeastMin(PauseUntilMultipleOf(interval)), machine.Time, stop);
             await step(stop);
         }
     });
 
-    public void Repeat(TimeSpan pause, Action step) => Repeat(pause, _ =>
+    public void Repeat(TimeSpan interval, Action step) => Repeat(interval, _ =>
     {
         step();
         return Task.CompletedTask;
@@ -63,6 +65,13 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
     }
 
     private static TimeSpan AtLeastMin(TimeSpan pause) => pause > PauseMin ? pause : PauseMin;
+
+    /// <summary>It is at least half an interval, because a timer can fire just before its multiple.</summary>
+    private TimeSpan PauseUntilMultipleOf(TimeSpan interval)
+    {
+        var earliest = machine.Now - default(Instant) + (interval / 2);
+        return (interval / 2) + interval - TimeSpan.FromTicks(earliest.Ticks % interval.Ticks);
+    }
 
     private void Cancel() => _stop.Cancel();
 

@@ -93,9 +93,9 @@ internal sealed class HostedStores(StoreContext context) : IAsyncDisposable
         {
             _ = context.Keys.Status; // This begins its read, so that the first probe need not wait for it.
             Stalls.Look(_open);
-            Report();
         });
-        _loops.RepeatIf(context.Settings.HeartbeatInterval / 2, DifferFromCatalogue, FollowCatalogueAsync);
+        _loops.RepeatShort(context.Settings.HeartbeatInterval, Report);
+        _loops.RepeatIf(context.Settings.HeartbeatInterval, DifferFromCatalogue, FollowCatalogueAsync);
     }
 
     /// <summary>Acknowledges nothing from now on. The keys stop last, because the others follow them.</summary>
