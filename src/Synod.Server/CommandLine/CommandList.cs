@@ -4,7 +4,7 @@ using Synod.Server.Serving.Apis;
 
 namespace Synod.Server.CommandLine;
 
-/// <summary>The commands of <c>synod</c>. A start builds only the one that it runs, because scripts start it often.</summary>
+/// <summary>The commands of <c>synod</c>. A start builds only the one that it runs, which saves time.</summary>
 internal static class CommandList
 {
     public static IReadOnlyList<(string Name, Func<Command> Build)> All { get; } =

@@ -161,8 +161,8 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     public void Dispose() => _memory.Close();
 
     /// <summary>
-    /// kazoo reads one frame each time its socket is readable, and misses a frame that TLS has decrypted with an earlier
-    /// one. A further record keeps the socket readable until the last frame is read.
+    /// kazoo reads one frame each time its socket is readable, and misses a frame that TLS has decrypted with an
+    /// earlier one. A further record keeps the socket readable until the last frame is read.
     /// </summary>
     private static bool MayHaveSeveralFrames(ReadOnlyMemory<byte> bytes) =>
         !BinaryPrimitives.TryReadInt32BigEndian(bytes.Span, out var length)

@@ -15,7 +15,7 @@ internal sealed class Loops(Machine machine, Action<Exception> failed) : IAsyncD
 
     public void Start(Func<CancellationToken, Task> loop) => _running.Add(RunAsync(loop));
 
-    /// <summary>Repeats a step at the multiples of an interval, so that the loops of a node wake the pool together.</summary>
+    /// <summary>Repeats a step at the multiples of an interval, so that all loops wake the pool together.</summary>
     public void Repeat(TimeSpan interval, Func<CancellationToken, Task> step) => Start(async stop =>
     {
         while (true)

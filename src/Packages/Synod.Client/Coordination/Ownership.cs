@@ -7,7 +7,7 @@ internal sealed class Ownership(KeyStore keys, Place place) : ILeadership
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>A lock that is released sooner needs no watch. The watch begins in the past, and misses nothing.</summary>
+    /// <summary>A lock that is released sooner needs no watch. A later watch gets the past changes too.</summary>
     private static readonly TimeSpan WatchAfter = TimeSpan.FromMilliseconds(20);
 
     public Place Place => place;
