@@ -28,7 +28,7 @@ Option<FileInfo> before = new("--before") { Description = "Another build of Syno
 Option<bool> alone = new("--alone") { Description = "Start no peers." };
 Option<bool> list = new("--list") { Description = "Print the names of the rows, and run none." };
 Option<int> rounds = new("--rounds") { Description = "Of each row and system.", DefaultValueFactory = static _ => 3 };
-Option<double> seconds = new("--seconds") { Description = "Of a round.", DefaultValueFactory = static _ => 0.4 };
+Option<double> seconds = new("--seconds") { Description = "Of a round.", DefaultValueFactory = static _ => 0.3 };
 Option<DirectoryInfo> data = new("--data")
 {
     Description = "A folder on a real disk for the temporary data.",

@@ -69,7 +69,8 @@ internal static class ZooKeeperRows
 
     private static Task SyncAsync(ZooKeeperClient tree, Caller me) => tree.SyncAsync();
 
-    private static Task CreateAsync(ZooKeeperClient tree, Caller me) => tree.CreateAsync($"/{me.Key}", default);
+    private static async Task CreateAsync(ZooKeeperClient tree, Caller me) =>
+        await tree.CreateAsync($"/{me.Key}", default);
 
     private static async Task GetAsync(ZooKeeperClient tree)
     {
