@@ -75,6 +75,11 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
     /// <summary>Whether the change runs in a <see cref="Transactions.LongCall"/>.</summary>
     public bool IsLong { get; init; }
 
+    /// <summary>
+    /// Whether the edit only answers a read. Its content then never changes, and its work may depend on earlier reads.
+    /// </summary>
+    public bool IsOfRead { get; init; }
+
     /// <summary>The work that the whole change may still do.</summary>
     public WorkBudget Work =>
         Whole?.Work ?? (_work ??= new WorkBudget(IsLong ? WorkBudget.LongStepsMax : WorkBudget.StepsMax >> Halvings));

@@ -15,7 +15,8 @@ namespace Synod.Api.Redis.Collections;
 /// garbage collector the main cost. The number of an element is its offset in the register, or negative for a new one.
 /// <para>
 /// Most commands read or change one element. They work on the stored bytes, and their change is a <see cref="Splice"/>.
-/// The collection is decoded only when a command needs <see cref="Elements"/>.
+/// The collection is decoded only when a change needs <see cref="Elements"/>. Reads share an
+/// <see cref="ElementDirectory"/>, so only the first ones after a change walk over the elements.
 /// </para>
 /// </remarks>
 internal abstract class Collection
@@ -77,21 +78,31 @@ internal abstract class Collection
     /// <summary>The elements as the register stores them. The changes have paid for any work to order them.</summary>
     protected virtual List<int> Ordered => Elements;
 
+    /// <summary>The same for a caller that only reads them, so that they need not be decoded.</summary>
+    protected ReadOnlySpan<int> InOrder => IsAsStored ? Stored.InOrder : CollectionsMarshal.AsSpan(Ordered);
+
     /// <summary>Returns the collection of a register, which is empty if the key does not exist.</summary>
     /// <returns>Null if the key has another type. Then the answer is an error.</returns>
     public static Collection? Open(RegisterEdit register, ValueKind kind, ReplyWriter reply) =>
         !register.Allows(kind, reply) ? null : register.Exists ? Of(register) : Create(kind, default, register.Work);
 
     /// <summary>Returns the collection of a register that has one.</summary>
-    public static Collection Of(RegisterEdit register) => register.Decoded ??= Create(
-        register.Kind, MemoryMarshal.TryGetArray(register.Memory, out var stored) ? stored : register.Value.ToArray(),
-        register.Work);
+    public static Collection Of(RegisterEdit register)
+    {
+        if (register.Decoded is null)
+        {
+            var stored = MemoryMarshal.TryGetArray(register.Memory, out var array) ? array : register.Value.ToArray();
+            register.Decoded = Create(register.Kind, stored, register.Work);
+            register.Decoded.Stored.Directory = register.IsOfRead ? ElementDirectory.Of(stored) : null;
+        }
+        return register.Decoded;
+    }
 
     /// <summary>The item, member or field at a place in the order of the collection.</summary>
-    public ReadOnlySpan<byte> NameAt(int place) => NameOf(Ordered[place]);
+    public ReadOnlySpan<byte> NameAt(int place) => NameOf(InOrder[place]);
 
     /// <summary>The value of a field.</summary>
-    public ReadOnlySpan<byte> ValueAt(int place) => ValueOf(Ordered[place]);
+    public ReadOnlySpan<byte> ValueAt(int place) => ValueOf(InOrder[place]);
 
     /// <summary>Writes the value of a field, or the score of a member.</summary>
     public virtual void WriteValue(int place, ReplyWriter reply)
@@ -170,7 +181,7 @@ internal abstract class Collection
     /// <returns>False if the caller must search <see cref="Elements"/> instead.</returns>
     protected bool TrySearchStored(ReadOnlySpan<byte> name, out int? element)
     {
-        var searches = IsAsStored && ++_storedSearches <= StoredSearchesMax;
+        var searches = IsAsStored && (Stored.Directory is not null || ++_storedSearches <= StoredSearchesMax);
         element = searches ? Stored.Find(name) : null;
         return searches;
     }
@@ -195,6 +206,10 @@ internal abstract class Collection
         }
         return element is not null;
     }
+
+    /// <summary>Removes the elements at some places by a splice. Returns false if that is not possible.</summary>
+    protected bool TryRemoveStored(int start, int count) =>
+        IsAsStored && count == 1 && RemoveStored(Stored.InOrder[start]);
 
     protected ReadOnlySpan<byte> NameOf(int element) => EntryAt(Locate(element, out var start), start);
 
@@ -290,7 +305,8 @@ internal abstract class Collection
 
     private List<int> Decode()
     {
-        var elements = Stored.Decode();
+        var elements = new List<int>(Stored.InOrder.Length + 1); // Most changes add one element.
+        elements.AddRange(Stored.InOrder);
         var (removed, added, before) = _splice.GetValueOrDefault();
         if (removed is not null)
         {

@@ -41,6 +41,10 @@ internal sealed class ItemList(ArraySegment<byte> stored, WorkBudget work) : Col
 
     public void RemoveRange(int start, int count)
     {
+        if (TryRemoveStored(start, count))
+        {
+            return;
+        }
         SpendShift(Count - start);
         Work.Spend(count);
         for (var i = start; i < start + count; i++)
@@ -70,7 +74,7 @@ internal sealed class ItemList(ArraySegment<byte> stored, WorkBudget work) : Col
         for (var i = 0; i < Math.Min(comparedMax, Count) && places.Count < foundMax; i++)
         {
             var place = fromLeft ? i : Count - 1 - i;
-            var other = NameOf(Elements[place]);
+            var other = NameAt(place);
             Work.Spend(1 + (Math.Min(item.Length, other.Length) / WorkBudget.CopiedBytesPerStep));
             if (item.SequenceEqual(other))
             {

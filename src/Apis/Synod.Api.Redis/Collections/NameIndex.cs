@@ -6,12 +6,12 @@ namespace Synod.Api.Redis.Collections;
 internal sealed class NameIndex : IEqualityComparer<int>, IAlternateEqualityComparer<ReadOnlySpan<byte>, int>
 {
     private readonly Func<int, ReadOnlySpan<byte>> _nameOf;
-    private readonly WorkBudget _work;
+    private readonly WorkBudget? _work;
     private readonly HashSet<int>.AlternateLookup<ReadOnlySpan<byte>> _byName;
 
-    public NameIndex(Func<int, ReadOnlySpan<byte>> nameOf, int capacity, WorkBudget work)
+    public NameIndex(Func<int, ReadOnlySpan<byte>> nameOf, int capacity, WorkBudget? work)
     {
-        work.Spend(capacity);
+        work?.Spend(capacity);
         (_nameOf, _work) = (nameOf, work);
         _byName = new HashSet<int>(capacity, this).GetAlternateLookup<ReadOnlySpan<byte>>();
     }
@@ -29,7 +29,7 @@ internal sealed class NameIndex : IEqualityComparer<int>, IAlternateEqualityComp
     /// <summary>Each lookup, addition and removal hashes one name, so this method counts their work.</summary>
     public int GetHashCode(ReadOnlySpan<byte> alternate)
     {
-        _work.SpendLookup(alternate.Length);
+        _work?.SpendLookup(alternate.Length);
         return BytesComparer.HashOf(alternate);
     }
 

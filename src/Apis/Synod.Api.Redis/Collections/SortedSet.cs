@@ -48,7 +48,7 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
     public int Compare(int x, int y) =>
         ScoreOf(x).CompareTo(ScoreOf(y)) is not 0 and var order ? order : NameOf(x).SequenceCompareTo(NameOf(y));
 
-    public double ScoreAt(int place) => ScoreOf(Ordered[place]);
+    public double ScoreAt(int place) => ScoreOf(InOrder[place]);
 
     public override void WriteValue(int place, ReplyWriter reply)
     {
@@ -58,7 +58,7 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
 
     /// <summary>Returns the place of a member in the order, or -1.</summary>
     public int PlaceOf(ReadOnlySpan<byte> member) =>
-        Find(member) is { } element ? Ordered.BinarySearch(element, this) : -1;
+        Find(member) is { } element ? InOrder.BinarySearch(element, this) : -1;
 
     /// <summary>The number of members at the start that fulfil a condition, which no later one fulfils.</summary>
     public int CountWhile(Func<ReadOnlySpan<byte>, double, bool> condition)
@@ -115,6 +115,10 @@ internal sealed class SortedSet(ArraySegment<byte> stored, WorkBudget work)
     /// <summary>Removes members by their places.</summary>
     public void RemoveRange(int start, int count)
     {
+        if (TryRemoveStored(start, count))
+        {
+            return;
+        }
         SpendShift(Count - start);
         Work.Spend(count);
         foreach (var element in CollectionsMarshal.AsSpan(Ordered).Slice(start, count))

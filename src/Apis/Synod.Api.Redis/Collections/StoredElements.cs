@@ -7,6 +7,7 @@ namespace Synod.Api.Redis.Collections;
 internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, WorkBudget work)
 {
     private int? _count;
+    private int[]? _inOrder;
     private (byte[] Name, int? Element)? _lastSearch;
 
     public byte[] Array { get; } = stored.Array ?? [];
@@ -17,7 +18,16 @@ internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, 
 
     public bool HasValues => hasValues;
 
-    public int Count => _count ??= CountAll();
+    /// <summary>The findings of earlier reads of the same bytes, or null.</summary>
+    public ElementDirectory? Directory { get; set; }
+
+    /// <summary>With a directory it lists the elements, so that no later read walks over them.</summary>
+    public int Count => Directory is null ? Counted : InOrder.Length;
+
+    /// <summary>All elements. The caller must not change them.</summary>
+    public int[] InOrder => _inOrder ??= Directory is null ? ListAll() : Directory.Elements ??= ListAll();
+
+    private int Counted => _count ??= CountAll();
 
     /// <summary>Skipping an entry is one step of work.</summary>
     private int StepsPerElement => hasValues ? 2 : 1;
@@ -30,6 +40,11 @@ internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, 
     /// <summary>The element with a name, or null.</summary>
     public int? Find(ReadOnlySpan<byte> name)
     {
+        if (Directory?.NamesFor(this) is { } names)
+        {
+            work.SpendLookup(name.Length);
+            return names.Find(name);
+        }
         // Commands such as ZADD and HINCRBY read an element, and then replace it.
         if (_lastSearch is not { } last || !name.SequenceEqual(last.Name))
         {
@@ -38,14 +53,16 @@ internal sealed class StoredElements(ArraySegment<byte> stored, bool hasValues, 
         return _lastSearch.Value.Element;
     }
 
-    /// <summary>Lists all elements. The work was counted with <see cref="Count"/>.</summary>
-    public List<int> Decode()
+    /// <summary>The work was counted with <see cref="Counted"/>.</summary>
+    private int[] ListAll()
     {
-        work.Expect(Collection.EncodeSteps * Count);
-        var elements = new List<int>(Count + 1); // Most changes add one element.
-        for (var element = Start; element < End; element = After(element))
+        work.Expect(Collection.EncodeSteps * Counted);
+        var elements = GC.AllocateUninitializedArray<int>(Counted);
+        var element = Start;
+        for (var place = 0; place < elements.Length; place++)
         {
-            elements.Add(element);
+            elements[place] = element;
+            element = After(element);
         }
         return elements;
     }

@@ -235,7 +235,7 @@ internal sealed class KeyRead(
             reply.Raw(_answer.Span);
             return;
         }
-        var register = new RegisterEdit(_state, command.Arguments.Now);
+        var register = new RegisterEdit(_state, command.Arguments.Now) { IsOfRead = true };
         register.SetSeed((ulong)Random.Shared.NextInt64());
         if (register.Kind is ValueKind.String)
         {

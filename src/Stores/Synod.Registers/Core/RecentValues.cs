@@ -9,22 +9,23 @@ namespace Synod.Registers.Core;
 /// </summary>
 internal sealed class RecentValues
 {
-    private const int EntriesMax = 4;
+    private const int EntriesMax = 64;
+    private const int BytesMax = 8 << 20;
     private const int UnkeptBytesMax = 4096;
 
+    /// <summary>In the order of their last use.</summary>
     private readonly List<(byte[] Key, Ballot Accepted, Value Value)> _entries = [];
+    private int _bytes;
 
     /// <summary>The value of a register, in memory that never changes.</summary>
     public Value CopyOf(in StoredRegister register)
     {
-        if (register.Value.Length > UnkeptBytesMax && PlaceOf(register.Key) is { } place
-            && _entries[place].Accepted == register.Accepted)
-        {
-            return _entries[place].Value;
-        }
-        var copy = new Value(register.Value.ToArray());
-        Add(register.Key, register.Accepted, copy);
-        return copy;
+        var value = register.Value.Length > UnkeptBytesMax && PlaceOf(register.Key) is { } place
+            && _entries[place].Accepted == register.Accepted
+            ? _entries[place].Value
+            : new Value(register.Value.ToArray());
+        Add(register.Key, register.Accepted, value);
+        return value;
     }
 
     /// <summary>Offers the value of a ballot. Its memory must never change.</summary>
@@ -34,21 +35,26 @@ internal sealed class RecentValues
         {
             return;
         }
-        if (PlaceOf(key) is { } place)
+        _entries.Add((PlaceOf(key) is { } place ? RemoveAt(place) : key.ToArray(), accepted, value));
+        _bytes += value.Length;
+        while (_entries.Count > EntriesMax || _bytes > BytesMax)
         {
-            _entries[place] = (_entries[place].Key, accepted, value);
-            return;
+            RemoveAt(0);
         }
-        if (_entries.Count == EntriesMax)
-        {
-            _entries.RemoveAt(0);
-        }
-        _entries.Add((key.ToArray(), accepted, value));
+    }
+
+    /// <summary>Returns the key of the entry.</summary>
+    private byte[] RemoveAt(int place)
+    {
+        var (key, _, value) = _entries[place];
+        _entries.RemoveAt(place);
+        _bytes -= value.Length;
+        return key;
     }
 
     private int? PlaceOf(ReadOnlySpan<byte> key)
     {
-        for (var place = 0; place < _entries.Count; place++)
+        for (var place = _entries.Count - 1; place >= 0; place--)
         {
             if (key.SequenceEqual(_entries[place].Key))
             {

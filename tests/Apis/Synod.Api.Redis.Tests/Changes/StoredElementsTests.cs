@@ -31,10 +31,13 @@ public sealed class StoredElementsTests
     /// <summary>The first command of each row decodes the collection.</summary>
     [Theory]
     [Trait("Category", "Slow")]
-    [InlineData("'hkeys'", "'hset', #, #", "'hdel', #", "'hincrby', #, 1", "'hget', #", "'hlen'")]
-    [InlineData("'smembers'", "'sadd', #", "'srem', #", "'sismember', #", "'scard'")]
-    [InlineData("'zrange', 0, -1", "'zadd', #, #", "'zrem', #", "'zincrby', -1, #", "'zrank', #", "'zcard'")]
-    [InlineData("'lrange', 0, -1", "'lpush', #", "'rpush', #", "'lpop'", "'rpop'", "'llen'")]
+    [InlineData(
+        "'hmget', 1, 2, 3, 4", "'hkeys'", "'hset', #, #", "'hdel', #", "'hincrby', #, 1", "'hget', #", "'hlen'")]
+    [InlineData("'smismember', 1, 2, 3, 4", "'smembers'", "'sadd', #", "'srem', #", "'sismember', #", "'scard'")]
+    [InlineData(
+        "'zmscore', 1, 2, 3, 4", "'zrange', 0, -1", "'zpopmin'", "'zpopmax'",
+        "'zadd', #, #", "'zrem', #", "'zincrby', -1, #", "'zrank', #", "'zcard'")]
+    [InlineData("'lrem', 0, 'none'", "'lrange', 0, -1", "'lpush', #", "'rpush', #", "'lpop'", "'rpop'", "'llen'")]
     public void The_results_are_those_of_a_decoded_collection(params string[] commands)
     {
         const string Call = "local function call(name, ...) return redis.call(name, 'k', ...) end";
