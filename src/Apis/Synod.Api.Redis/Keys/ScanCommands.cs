@@ -16,8 +16,11 @@ namespace Synod.Api.Redis.Keys;
 internal sealed class ScanCommands(
     RegisterCalls registers, MemberMessages members, ClientContext clients, ByteBudget answers)
 {
-    /// <summary>How many keys SCAN looks at if the client gives no number.</summary>
-    private const int CountDefault = 10;
+    /// <summary>
+    /// SCAN looks at so many keys even if COUNT, which is only a hint, asks for fewer. Each page needs a majority, and
+    /// that costs more than these keys.
+    /// </summary>
+    public const int PageKeysMin = 128;
 
     /// <summary>The maximum number of keys in one request to the registers.</summary>
     private const int PageKeysMax = 1000;
@@ -213,7 +216,7 @@ internal sealed class ScanCommands(
             }
             found.Add(key);
         }
-        var cursor = page.Next is { } next ? await _cursors.AddAsync(next).ConfigureAwait(false) : "0";
+        var cursor = page.Next is { } next ? _cursors.Add(next) : "0";
         reply.Array(2);
         reply.Bulk(cursor);
         WriteKeys(found, reply);
@@ -222,7 +225,7 @@ internal sealed class ScanCommands(
     private static bool TryReadOptions(Command command, out ScanOptions options, out string error)
     {
         var arguments = command.Arguments;
-        options = new ScanOptions { Pattern = "*"u8.ToArray(), Count = CountDefault };
+        options = new ScanOptions { Pattern = "*"u8.ToArray(), Count = PageKeysMin };
         error = "ERR invalid cursor";
         if (!ulong.TryParse(arguments[1], NumberStyles.None, CultureInfo.InvariantCulture, out var cursor))
         {
@@ -259,7 +262,7 @@ internal sealed class ScanCommands(
             }
             else
             {
-                options.Count = (int)Math.Min(count, PageKeysMax);
+                options.Count = (int)Math.Clamp(count, PageKeysMin, PageKeysMax);
             }
         }
         return true;

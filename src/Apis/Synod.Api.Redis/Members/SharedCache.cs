@@ -73,6 +73,13 @@ internal sealed class SharedCache
         return AddHere(entry.Span);
     }
 
+    /// <summary>Like <see cref="AddAsync"/>, but it does not wait until the other members have the entry.</summary>
+    public string Add(ReadOnlyMemory<byte> entry)
+    {
+        _ = _members.SendAsync(_kinds.Keep, entry);
+        return AddHere(entry.Span);
+    }
+
     /// <summary>Returns null if no member that answers has the entry.</summary>
     public async ValueTask<byte[]?> FindAsync(string name)
     {

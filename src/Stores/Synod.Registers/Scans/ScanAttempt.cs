@@ -27,6 +27,9 @@ internal sealed class ScanAttempt(Configuration configuration) : Attempt
     /// <summary>The last key that was examined; null if there are no more keys.</summary>
     public ReadOnlyMemory<byte>? Last { get; set; }
 
+    /// <summary>The peers that the first question has left out; null after they were asked.</summary>
+    public MemberSet? Unasked { get; set; }
+
     /// <summary>When each voter was asked.</summary>
     public Repetitions Repetitions { get; } = new(configuration);
 

@@ -55,7 +55,11 @@ internal sealed class ScanExchange
     public void Add(ScanRequest request)
     {
         var scan = Rent(request);
-        Ask(scan, scan.Repetitions.Begin(_context));
+
+        // A page costs each acceptor much work, so the other peers are asked only if a quorum does not answer soon.
+        var quorum = _context.Peers.ChooseQuorum();
+        scan.Unasked = quorum.ComplementIn(scan.Repetitions.Begin(_context));
+        Ask(scan, quorum, _context.Options.ReadPatience);
     }
 
     /// <summary>Ends a scan that needs no pages of peers.</summary>
@@ -84,6 +88,7 @@ internal sealed class ScanExchange
             scan.Pages[_context.Configuration.PlaceOf(from)] = page;
             if (_context.Configuration.Quorums.IsPhase1Quorum(scan.Answers))
             {
+                _context.Peers.Prefer(scan.Answers);
                 Merge(scan);
                 ReadUnproven(scan);
             }
@@ -152,12 +157,18 @@ internal sealed class ScanExchange
         return scan;
     }
 
-    private void Ask(ScanAttempt scan, MemberSet receivers)
+    private void AskPeers(ScanAttempt scan, MemberSet receivers, TimeSpan patience)
     {
         var request = scan.Request;
-        _attempts.SetDue(scan, _context.Now + _context.Options.ResendAfter);
+        _attempts.SetDue(scan, _context.Now + patience);
         MessageWriter.Scan(_context.Outbox, scan.Ticket, request.Prefix.Span, request.From.Span, request.CountMax);
         _context.Outbox.Send(receivers, after: 0);
+    }
+
+    private void Ask(ScanAttempt scan, MemberSet receivers, TimeSpan patience)
+    {
+        var request = scan.Request;
+        AskPeers(scan, receivers, patience);
         var page = PageOf(request.Prefix, request.From, request.CountMax);
         _ownPages.Enqueue(new OwnPage(_context.Acceptor.NewestRecord, scan.Ticket, page));
     }
@@ -320,9 +331,14 @@ internal sealed class ScanExchange
         {
             _attempts.SetDue(scan, _context.Now + _context.Options.ResendAfter); // Its reads ask again themselves.
         }
+        else if (scan.Unasked is { } others)
+        {
+            scan.Unasked = null;
+            AskPeers(scan, others, _context.Options.ResendAfter);
+        }
         else
         {
-            Ask(scan, scan.Repetitions.Repeat(_context));
+            Ask(scan, scan.Repetitions.Repeat(_context), _context.Options.ResendAfter);
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
 using Synod.Api.Redis.Changes;
+using Synod.Api.Redis.Keys;
 using Synod.Api.Redis.Tests.Registers;
 using Synod.Api.Redis.Tests.Servers;
 using Synod.Hosting.Http;
@@ -113,10 +114,12 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
     public void Scripts_and_cursors_work_on_other_nodes_after_their_node_has_gone()
     {
         var (first, second, third) = (Connect(0), Connect(1), Connect(2));
-        first.Ask("MSET a 1 b 2");
+        first.Ask($"MSET {string.Concat(Enumerable.Range(0, ScanCommands.PageKeysMin).Select(i => $"a{i} 1 "))}b 2");
         Change(() => _network.Isolate(2));
+        var cursor = first.Ask("SCAN 0").Split('"')[1];
+
+        // Messages keep their order, so the cursor has arrived when the script has.
         var hash = first.Ask("SCRIPT", "LOAD", "return 7").Trim('"');
-        var cursor = first.Ask("SCAN 0 COUNT 1").Split('"')[1];
         Change(() => _network.Isolate(0));
         Change(() => _network.SetLink(1, 2, isUp: true));
         Assert.Equal("7", third.Ask("EVALSHA", hash, "0"));
