@@ -38,6 +38,9 @@ internal sealed record RegisterEnvironment(
     /// </summary>
     public Func<Instant>? Clock { get; init; }
 
+    /// <summary>Whether all members know the messages of format 9 (decision 0126).</summary>
+    public Func<bool> IsGateOpen { get; init; } = static () => true;
+
     /// <summary>Whether these registers take transactions. Any thread may call it.</summary>
     public Func<bool> AllowsTransactions { get; init; } = static () => true;
 

@@ -80,6 +80,15 @@ internal static class RegisterPacketText
                 return $"asked at {r.U64()} stamp {r.U64():x} least {r.U64()} is bounded {r.Flag()} most {r.U64()}";
             case MessageKind.Forget or MessageKind.QueryBallot:
                 return Key(ref r);
+            case MessageKind.CompareBallots:
+                List<string> compared = [];
+                while (r.Flag())
+                {
+                    compared.Add($"{r.Ballot()} {Key(ref r)}");
+                }
+                return string.Join(", ", compared);
+            case MessageKind.BallotsCompared:
+                return r.Flag() ? "equal" : "different";
             case MessageKind.Compare or MessageKind.Confirm:
                 return string.Join(' ', RangeAnswer.TryReadQuestion(ref r)?.Select(static at => $"{at.Path:x}") ?? []);
             case MessageKind.PrepareAll:

@@ -47,6 +47,8 @@ internal readonly record struct ContentHead(
     /// <summary>Whether a value has an intent or commit records.</summary>
     public static bool HasTransactions(ReadOnlySpan<byte> value) => !value.IsEmpty && (value[0] & TransactionFlag) != 0;
 
+    public static bool HasTimeToLive(ReadOnlySpan<byte> value) => !value.IsEmpty && (value[0] & ExpiryFlag) != 0;
+
     /// <summary>Whether a value has a time to live with a date.</summary>
     public static bool HasDate(ReadOnlySpan<byte> value) => !value.IsEmpty && (value[0] & DateFlag) != 0;
 

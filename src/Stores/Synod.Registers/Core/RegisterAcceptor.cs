@@ -115,6 +115,9 @@ internal sealed class RegisterAcceptor(
     public Ballot? ObstacleOf(ReadOnlySpan<byte> key) =>
         RegisterContent.TransactionsOf(table.PeekValue(key)).Obstacle?.Transaction;
 
+    /// <summary>A register without a copy, durable or not; empty if there is none. Any change invalidates it.</summary>
+    public StoredRegister View(ReadOnlySpan<byte> key) => table.TryView(key, out var register) ? register : default;
+
     /// <summary>The length of a register's value, durable or not.</summary>
     public int LengthOf(ReadOnlySpan<byte> key) => table.TryView(key, out var register) ? register.Value.Length : 0;
 
@@ -199,6 +202,9 @@ internal sealed class RegisterAcceptor(
 
     /// <summary>Whether the state of the key is durable.</summary>
     public bool IsDurable(ulong hash) => records.RecordOf(hash) <= records.PersistedUpTo;
+
+    /// <summary>The last durable record.</summary>
+    public ulong PersistedUpTo => records.PersistedUpTo;
 
     /// <summary>The record after which all states are durable.</summary>
     public ulong NewestRecord => records.LastRecord + (records.HasOpenRecord ? 1UL : 0);

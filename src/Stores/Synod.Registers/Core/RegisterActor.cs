@@ -129,6 +129,9 @@ internal sealed class RegisterActor
                 }
                 _reads.Add(read, hash);
                 break;
+            case SnapshotRequest snapshot:
+                _reads.Snapshots.Add(snapshot);
+                break;
             case TransactionRequest transaction:
                 _context.Transactions.Add(transaction);
                 break;

@@ -50,6 +50,9 @@ internal sealed record RegisterContext(
     /// <summary>The registers for which another node has this node's promise, and will soon send its Accept.</summary>
     public RecentPeerChanges PeerRounds { get; } = new();
 
+    /// <inheritdoc cref="RegisterEnvironment.IsGateOpen"/>
+    public required Func<bool> IsGateOpen { get; init; }
+
     /// <summary>What replaces the tombstones that were removed without an absent voter.</summary>
     public Horizons Horizons => Acceptor.Horizons;
 

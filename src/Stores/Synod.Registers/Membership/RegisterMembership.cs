@@ -174,6 +174,7 @@ internal sealed class RegisterMembership(
             Transactions)
         {
             Now = acceptor.Now,
+            IsGateOpen = environment.IsGateOpen,
             Previous = _previous,
             FollowsRescan = _hasEndedRescan,
         };

@@ -140,4 +140,10 @@ internal enum MessageKind : byte
 
     /// <summary>Phase 2b for that page.</summary>
     PageAccepted = 57,
+
+    /// <summary>Asks whether an acceptor holds these ballots in these registers. It needs data format 9.</summary>
+    CompareBallots = 70,
+
+    /// <summary>The answer to a CompareBallots, for one moment.</summary>
+    BallotsCompared = 71,
 }

@@ -101,6 +101,22 @@ internal static class MessageWriter
     public static void QueryBallot(PacketOutbox outbox, ulong ticket, ReadOnlySpan<byte> key) =>
         Begin(outbox, MessageKind.QueryBallot, ticket).Bytes(key);
 
+    public static void CompareBallots(
+        PacketOutbox outbox, ulong ticket, IReadOnlyList<ReadOnlyMemory<byte>> keys, Ballot[] ballots)
+    {
+        var writer = Begin(outbox, MessageKind.CompareBallots, ticket);
+        for (var i = 0; i < ballots.Length; i++)
+        {
+            writer.U8(1);
+            writer.Ballot(ballots[i]);
+            writer.Bytes(keys[i].Span);
+        }
+        writer.U8(0);
+    }
+
+    public static void BallotsCompared(PacketOutbox outbox, ulong ticket, bool areEqual) =>
+        Begin(outbox, MessageKind.BallotsCompared, ticket).U8(areEqual ? (byte)1 : (byte)0);
+
     public static void ConditionHolds(PacketOutbox outbox, ulong ticket, Ballot ballot) =>
         Begin(outbox, MessageKind.ConditionHolds, ticket).U64(ballot.Round);
 

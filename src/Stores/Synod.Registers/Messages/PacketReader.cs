@@ -144,6 +144,10 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 var held = reads.KnownOf(ticket);
                 return TryReadAccepted(ref reader, held.AcceptedBallot, held.AcceptedValue, out accepted, out value)
                     && reads.TryTake(ticket, new Report(from, accepted, value));
+            case MessageKind.CompareBallots:
+                return reads.Snapshots.TryAnswer(from, ticket, ref reader);
+            case MessageKind.BallotsCompared:
+                return reads.Snapshots.TryTake(from, ticket, ref reader);
             case MessageKind.AgeQuery:
                 return AgeMessages.TryAnswer(context, from, ticket, ref reader);
             case MessageKind.Age:

@@ -37,13 +37,17 @@ internal sealed class ReadExchange
         _attempts = new AttemptTable<ReadAttempt>(
             context.DrawTicket(), () => new ReadAttempt(context.Configuration, context.Expiries));
         _continue = Continue;
+        Snapshots = new SnapshotExchange(context, application);
     }
+
+    /// <summary>Takes the reads of several registers at one moment.</summary>
+    public SnapshotExchange Snapshots { get; }
 
     /// <summary>The number of reads in progress.</summary>
     public int Count => _attempts.Count;
 
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => _attempts.NextDue;
+    public Instant Next => Instant.Min(_attempts.NextDue, Snapshots.Next);
 
     /// <summary>Begins a read.</summary>
     public void Add(ReadRequest request, ulong hash)
@@ -113,11 +117,13 @@ internal sealed class ReadExchange
             Check.That(TryTake(own.Ticket, own.Report));
         }
         _attempts.ContinueDue(_context.Now, _continue);
+        Snapshots.Turn(persistedUpTo);
     }
 
     /// <summary>Fails all reads in progress.</summary>
     public void Stop()
     {
+        Snapshots.Stop();
         while (_attempts.Count > 0)
         {
             Fail(_attempts.Active[0], RegisterFailure.NotServing);
@@ -127,6 +133,7 @@ internal sealed class ReadExchange
     /// <summary>Ends all reads in progress. Those of clients begin again under the next configuration.</summary>
     public void Park(ParkedRequests parked)
     {
+        Snapshots.Stop();
         while (_attempts.Count > 0)
         {
             var read = _attempts.Active[0];

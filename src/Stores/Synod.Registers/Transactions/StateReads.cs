@@ -1,4 +1,5 @@
 using Synod.Registers.Contents;
+using Synod.Registers.Reads;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Transactions;
@@ -26,6 +27,15 @@ internal sealed class StateReads(
         Failure ??= read.Failure ?? refusal;
     }
 
+    /// <summary>Takes all states at once, so that no read is needed.</summary>
+    public void TakeAll(RegisterView[] states)
+    {
+        states.CopyTo(States, 0);
+        _sent = states.Length;
+        Bytes = states.Sum(static state => (long)(state.Payload?.Length ?? 0));
+        Failure = client.Hold(Bytes);
+    }
+
     /// <summary>Sends further reads. Returns whether all have ended.</summary>
     public bool Continue()
     {
@@ -46,8 +56,9 @@ internal sealed class StateReads(
 }
 
 /// <summary>
-/// Reads several registers at one moment without a write. If two passes find the same versions, all these states
-/// existed together between the passes.
+/// Reads several registers at one moment without a write. It first asks the <see cref="SnapshotExchange"/>. If that has
+/// no result, it reads them one by one. If two passes find the same versions, all these states existed together
+/// between the passes.
 /// </summary>
 internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransaction client) : StepOwner(exchange)
 {
@@ -62,7 +73,25 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     /// <summary>Whether the states of the last pass are known to be of one moment.</summary>
     private bool _isSnapshot;
 
-    public override void Take(RegisterRequest ended) => _reads!.Take((StepRead)ended);
+    /// <summary>Whether the states come from the <see cref="SnapshotExchange"/>.</summary>
+    private bool _isCompared;
+
+    public void Begin() =>
+        client.Send(new SnapshotRequest(Exchange, this, (ComputeRequest)client.Request), hasDeadline: true);
+
+    public override void Take(RegisterRequest ended)
+    {
+        if (ended is StepRead read)
+        {
+            _reads!.Take(read);
+        }
+        else if (((SnapshotRequest)ended).States is { } states)
+        {
+            _reads = new StateReads(Exchange, this, client, holdsRegisters: false);
+            _reads.TakeAll(states);
+            _isCompared = true;
+        }
+    }
 
     public override void Continue()
     {
@@ -76,7 +105,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
         {
             Exchange.Begin(client);
         }
-        else if (_reads.Failure is not null || states.Length == 1 || IsUnchanged(states))
+        else if (_reads.Failure is not null || _isCompared || states.Length == 1 || IsUnchanged(states))
         {
             _isSnapshot = _reads.Failure is null;
             if (_isSnapshot && client.WaitsForResults(this, states))

@@ -41,7 +41,7 @@ internal sealed class StepWindow(TransactionExchange exchange)
 
     public void Remove(RegisterRequest ended)
     {
-        _bytes -= ended is StepRead read ? read.CountedBytes : ((StepRequest)ended).CountedBytes;
+        _bytes -= (ended as StepRead)?.CountedBytes ?? (ended as StepRequest)?.CountedBytes ?? 0;
         if (ended is StepRequest { IsHeavy: true })
         {
             _heavySteps--;

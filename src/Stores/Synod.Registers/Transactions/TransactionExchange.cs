@@ -105,7 +105,7 @@ internal sealed class TransactionExchange
         if (request is ComputeRequest { IsReadOnly: true })
         {
             client.Pin();
-            new SnapshotRead(this, client).Continue();
+            new SnapshotRead(this, client).Begin();
         }
         else
         {

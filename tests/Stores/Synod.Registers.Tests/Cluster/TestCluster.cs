@@ -53,6 +53,8 @@ internal sealed class TestCluster
 
     public bool AllowsTransactions { get; set; } = true;
 
+    public bool IsGateOpen { get; set; } = true;
+
     public Configuration Configuration { get; private set; }
 
     /// <summary>The configuration before the last change of members, or null.</summary>
@@ -83,6 +85,7 @@ internal sealed class TestCluster
             self, Journal, Network.Connect(self), ++_lives, static () => { }, static () => { })
         {
             AllowsTransactions = () => AllowsTransactions,
+            IsGateOpen = () => IsGateOpen,
             Clock = () => ClockOf(number),
             Dates = _dates?.Invoke(number),
             HasClockStopped = () => _noticedStops.Remove(number),

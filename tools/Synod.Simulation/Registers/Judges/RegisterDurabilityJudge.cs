@@ -26,6 +26,7 @@ internal sealed class RegisterDurabilityJudge
 
     /// <summary>The round of each PrepareAll. Its answer does not repeat it.</summary>
     private readonly Dictionary<(int Asker, ulong Ticket), ulong> _passes = [];
+    private readonly Dictionary<(int Asker, ulong Ticket), List<Ballot>> _compared = [];
     private readonly Dictionary<(int Proposer, ulong Ticket), MovePage> _pages = [];
 
     /// <summary>The highest round that each node has begun: at all, and before its last start.</summary>
@@ -123,6 +124,20 @@ internal sealed class RegisterDurabilityJudge
                 foreach (var entry in RangeAnswer.TryRead(ref reader)!.Page.Entries)
                 {
                     RequireAccepted(entry.Accepted);
+                }
+                return;
+            case MessageKind.CompareBallots:
+                var ballots = _compared[(_from, ticket)] = [];
+                while (reader.Flag())
+                {
+                    ballots.Add(reader.Ballot());
+                    reader.Bytes();
+                }
+                return;
+            case MessageKind.BallotsCompared:
+                if (reader.Flag())
+                {
+                    _compared[(_to, ticket)].ForEach(RequireAccepted);
                 }
                 return;
             case MessageKind.PreparePage:

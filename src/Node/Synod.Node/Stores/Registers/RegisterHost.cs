@@ -193,6 +193,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
             Clock = () => _machine.Now,
             HasClockStopped = new ClockStops(_machine.Time).HasStopped,
             Dates = HasClients ? _dates : null,
+            IsGateOpen = () => context.Board.Gate.IsOpen,
             AllowsTransactions = () => HasClients,
             RoundMin = () => SkippedRounds.After(context.Keys.CompactedRevision),
         }));
