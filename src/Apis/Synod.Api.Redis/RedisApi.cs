@@ -63,7 +63,8 @@ internal sealed class RedisApi : IConnectionApi
         var members = new MemberMessages(_relay, _requests);
         (_subscriptions, _publisher) = (new Subscriptions(members, _answers), new Publisher(members));
         var scans = new ScanCommands(registers, members, _clients, _answers);
-        var scripts = new ScriptCommands(registers, members, _publisher, _clients, options);
+        var scripts = new ScriptCommands(
+            registers, members, _publisher, _clients, options, new UndeclaredKeyLog(_troubles, _time));
         var addresses = new NodeAddresses(members, isAdvertised: options.AdvertiseUrls.Count > 0);
         var names = new MasterNames(members);
         members.HaveChanged += new MasterEvents(addresses, names, _subscriptions, _connections.Sessions).Announce;

@@ -27,15 +27,17 @@ internal sealed class ScriptCommands
     private readonly Publisher _publisher;
     private readonly SharedCache _scripts;
     private readonly RedisApiOptions _options;
+    private readonly UndeclaredKeyLog _undeclaredKeys;
 
     public ScriptCommands(
         RegisterCalls registers, MemberMessages members, Publisher publisher, ClientContext clients,
-        RedisApiOptions options)
+        RedisApiOptions options, UndeclaredKeyLog undeclaredKeys)
     {
         _registers = registers;
         _members = members;
         _publisher = publisher;
         _options = options;
+        _undeclaredKeys = undeclaredKeys;
         _scripts = new(
             members, (MemberMessage.KeepScript, MemberMessage.FindScript), HashOf,
             clients.Claim("scripts", ScriptsBytesMax, ScriptsBytesMin));
@@ -90,6 +92,13 @@ internal sealed class ScriptCommands
         return Command.Of(session.Protocol, now, [ScriptChange.Name, script, .. given, permissions]);
     }
 
+    /// <summary>Tells the operator about the outcome of a script or transaction, if Synod has refused it.</summary>
+    public void Record(ClientSession session, Command command, ReadOnlySpan<byte> outcome)
+    {
+        session.Login.Evaluated(command, outcome);
+        _undeclaredKeys.Take(session, outcome);
+    }
+
     /// <summary>Whether a string ends with the command's name. A field like <c>published</c> must not delay.</summary>
     public static bool MentionsPublish(ReadOnlySpan<byte> script) =>
         Encoding.Latin1.GetString(script) is var text
@@ -132,7 +141,7 @@ internal sealed class ScriptCommands
                 .ConfigureAwait(false)
             : await _registers.ComputeAsync(session.Database, command, keys, change, IsReadOnly(command.Arguments))
                 .ConfigureAwait(false);
-        session.Login.Evaluated(command, outcome.Span);
+        Record(session, command, outcome.Span);
         await _publisher.CompleteAsync(outcome, reply).ConfigureAwait(false);
     }
 

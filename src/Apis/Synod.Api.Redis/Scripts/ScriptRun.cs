@@ -195,8 +195,8 @@ internal sealed class ScriptRun : LibraryState
             _register.Work.SpendLookup(2 * arguments[index].Length);
             if (!_keys.Contains(command.Memory(index)))
             {
-                throw new LimitException("CROSSSLOT a script of Synod can use only the keys that it was called with, "
-                    + $"not '{CommandDispatch.Shorten(Encoding.UTF8.GetString(arguments[index]))}'");
+                throw new LimitException(UndeclaredKeyLog.Error
+                    + $", not '{CommandDispatch.Shorten(Encoding.UTF8.GetString(arguments[index]))}'");
             }
         }
         return spec.Publishes is not null && _permissions.RefusalOf(command.Memory(1)) is { } refusal

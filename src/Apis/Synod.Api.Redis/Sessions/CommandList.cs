@@ -51,7 +51,7 @@ internal static class CommandList
             reply.NullArray();
             return;
         }
-        reply.Array(6);
+        reply.Array(10);
         reply.Bulk(spec.Name);
         reply.Integer(spec.Arity);
         reply.Set(1);
@@ -60,5 +60,11 @@ internal static class CommandList
         reply.Integer(keys.First);
         reply.Integer(keys.Last);
         reply.Integer(keys.First == 0 ? 0 : keys.Step);
+
+        // Clients of Redis 7 read four further fields: categories, tips, specifications of keys, and subcommands.
+        reply.Set(0);
+        reply.Set(0);
+        reply.Set(0);
+        reply.Set(0);
     }
 }

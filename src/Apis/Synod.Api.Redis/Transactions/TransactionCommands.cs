@@ -158,7 +158,7 @@ internal sealed class TransactionCommands(RegisterCalls registers, ScriptCommand
         }
         var outcome = await new ExecRun(registers, scripts, session, command).RunAsync().ConfigureAwait(false);
         transaction.Discard(); // The watches must last until the change has run.
-        session.Login.Evaluated(command, outcome.Span);
+        scripts.Record(session, command, outcome.Span);
         await publisher.CompleteAsync(outcome, reply).ConfigureAwait(false);
     }
 }

@@ -50,6 +50,19 @@ public sealed class CommandTableTests(RealRedis redis) : IClassFixture<RealRedis
         });
     }
 
+    /// <summary>redis-py reads the seventh field without a check if it speaks version 3 of the protocol.</summary>
+    [Fact]
+    public async Task A_command_is_described_by_the_ten_fields_of_Redis_7()
+    {
+        var server = new RedisUnderTest();
+        await server.InitializeAsync();
+        using (var client = new RespClient(server.Port))
+        {
+            Assert.Equal("[[\"get\", 2, [+readonly], 1, 1, 1, [], [], [], []]]", client.Ask("COMMAND INFO get"));
+        }
+        await server.DisposeAsync();
+    }
+
     [Theory]
     [InlineData("run")]
     [InlineData("pipeline")]

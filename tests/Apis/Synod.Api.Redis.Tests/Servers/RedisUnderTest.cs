@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Tests.Registers;
@@ -17,13 +18,14 @@ public sealed class RedisUnderTest : IAsyncLifetime
 
     internal RedisApiOptions Options { get; init; } = new();
 
+    internal ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
+
     /// <summary>The port for Redis clients.</summary>
     public int Port { get; private set; }
 
     public async Task InitializeAsync()
     {
-        var api = new RedisApi(
-            Registers, Options with { ListenUrls = ["redis://127.0.0.1:0"] }, NullLoggerFactory.Instance);
+        var api = new RedisApi(Registers, Options with { ListenUrls = ["redis://127.0.0.1:0"] }, Loggers);
         _host.Poller = Polling.Poller;
         var endpoint = _host.Add(api);
         await _host.StartAsync();
