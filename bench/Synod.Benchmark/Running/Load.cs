@@ -52,9 +52,10 @@ internal sealed class Load<TClient> : ILoad
         {
             _clients.Add(await TClient.ConnectAsync(new Target(cluster, number % cluster.Nodes, _loop)));
         }
-        if (_row.Data is { } store && _callers[0].Number == 0 && cluster.StoredData.Add(store))
+        if (_row.Data is { } store && _callers[0].Number == 0 && !cluster.StoredData.Contains(store))
         {
             await store(_clients[0]);
+            cluster.StoredData.Add(store);
         }
         if (_row.Begin is { } begin)
         {

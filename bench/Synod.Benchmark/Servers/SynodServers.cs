@@ -18,7 +18,13 @@ internal static class SynodServers
     public static Cluster ForRedis(Site site, string program)
     {
         var cluster = Start(site, program, Listening("redis-urls=redis", Port.Redis));
-        cluster.WaitFor<RedisClient>(static redis => redis.Call("GET", "ready"));
+
+        // The first write of a build for the .NET runtime can time out while its code is compiled.
+        cluster.WaitFor<RedisClient>(static async redis =>
+        {
+            await redis.Call("SET", "ready", "");
+            await redis.Call("DEL", "ready");
+        });
         return cluster;
     }
 
