@@ -7,11 +7,10 @@ using Synod.Api.S3.Operations;
 using Synod.Api.S3.Protocol;
 using Synod.Api.S3.Settings;
 using Synod.Api.S3.Signatures;
+using Synod.Api.S3.Transfers;
 using Synod.Blobs;
-using Synod.Blobs.Chunks;
 using Synod.Hosting;
 using Synod.Hosting.Http;
-using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 
 namespace Synod.Api.S3;
@@ -19,13 +18,6 @@ namespace Synod.Api.S3;
 /// <summary>Serves S3 clients. The bucket is the start of the host name, or the first segment of the path.</summary>
 internal sealed class S3Api : IDedicatedHttpApi
 {
-    /// <summary>The memory of one large upload or download.</summary>
-    private const int TransferBytes = (BlobUpload.ChunksInFlightMax + 2) * ChunkId.ContentBytesMax;
-
-    private const int TransfersMin = 2;
-    private const int TransfersMax = 64;
-    private const int WaitingTransfersMax = 256;
-
     /// <summary>The memory of a listing or a deletion of many keys: 64 records of the largest size.</summary>
     private const int BatchBytes = 64 << 20;
 
@@ -41,9 +33,8 @@ internal sealed class S3Api : IDedicatedHttpApi
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly RequestAuthenticator _authenticator;
-    private readonly ConcurrencyLimiter _transfers;
+    private readonly TransferMemory _transfers;
     private readonly ConcurrencyLimiter _batches;
-    private readonly ByteBudget _answers;
     private readonly string[] _advertisedNames;
     private readonly BucketHosts _hosts;
 
@@ -59,18 +50,10 @@ internal sealed class S3Api : IDedicatedHttpApi
         _advertisedNames = [.. node.Options.AdvertiseClientUrls.Select(static url => url.Host)];
         _log = loggers.CreateLogger("Synod.Api.S3");
         _hosts = new BucketHosts(_advertisedNames);
-        var (ledger, wanted) = (node.Ledger, node.Memory.RequestsBytesMax);
-        _answers = new ByteBudget(_clients.Claim("answers", wanted, ShareBytesMin));
-        var forTransfers = ledger.Reserve(
-            "s3", "transfers", Math.Clamp(wanted, TransfersMin * TransferBytes, TransfersMax * TransferBytes),
-            TransfersMin * TransferBytes);
-        var forBatches = ledger.Reserve(
+        var wanted = node.Memory.RequestsBytesMax;
+        _transfers = TransferMemory.Claim(_clients, wanted);
+        var forBatches = node.Ledger.Reserve(
             "s3", "batches", Math.Min(wanted, (long)BatchesMax * BatchBytes), ShareBytesMin);
-        _transfers = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
-        {
-            PermitLimit = (int)(forTransfers / TransferBytes),
-            QueueLimit = WaitingTransfersMax,
-        });
         _batches = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
             PermitLimit = (int)Math.Clamp(forBatches / BatchBytes, BatchesMin, BatchesMax),
@@ -134,7 +117,7 @@ internal sealed class S3Api : IDedicatedHttpApi
         var (began, result) = (Stopwatch.GetTimestamp(), RequestResult.ServerError);
         try
         {
-            using var call = new S3Call(http, _store, _transfers, _batches, _answers, _clients.Requests, _time, _log)
+            using var call = new S3Call(http, _store, _transfers, _batches, _clients.Requests, _time, _log)
             {
                 Client = new(_node.Authenticator.Audit, "s3", http.Connection.RemoteIpAddress, ""),
             };
@@ -154,11 +137,7 @@ internal sealed class S3Api : IDedicatedHttpApi
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        _transfers.Dispose();
-        _batches.Dispose();
-    }
+    public void Dispose() => _batches.Dispose();
 
     /// <summary>Some clients misread the next answer on a connection if they got no <c>100 Continue</c>.</summary>
     private static void CloseAfterAnswer(HttpContext http)

@@ -1,3 +1,5 @@
+using System.Buffers;
+using Synod.Contracts.Frames;
 using Synod.Paxos;
 
 namespace Synod.Contracts;
@@ -38,7 +40,10 @@ internal enum PeerEventKind
 /// <param name="Kind">What happened.</param>
 /// <param name="From">The peer, as verified by the connection's handshake.</param>
 /// <param name="Lane">The connection.</param>
-/// <param name="Frame">The frame's bytes. They never change, so the receiver can keep them.</param>
+/// <param name="Frame">
+/// The frame's bytes. They never change, so the receiver can keep them. On the bulk lane they can be
+/// <see cref="Memory.LentMemory"/>, which the receiver holds.
+/// </param>
 /// <param name="Identity">In a LinkUp: the identity of the peer's data directory.</param>
 /// <param name="Reason">In a LinkDown: the reason, for the log.</param>
 /// <param name="Incarnation">In a LinkUp: the incarnation that the peer claims.</param>
@@ -55,6 +60,16 @@ internal interface IPeers
 {
     /// <summary>Queues a copy of the frame. Returns false if the frame was dropped.</summary>
     bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame);
+
+    /// <summary>The same for a frame in two parts. The links that carry chunks pass the parts on unjoined.</summary>
+    bool TrySend(NodeId to, PeerLane lane, FrameParts frame)
+    {
+        var joined = ArrayPool<byte>.Shared.Rent(frame.Length);
+        frame.CopyTo(joined);
+        var isSent = TrySend(to, lane, joined.AsSpan(0, frame.Length));
+        ArrayPool<byte>.Shared.Return(joined);
+        return isSent;
+    }
 
     /// <summary>
     /// Announces that <see cref="Flush"/> follows soon. Until then frames can be buffered, so that all frames of one

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
+using Synod.Contracts.Frames;
 using Synod.Paxos;
 using Synod.Transport.Handshakes;
 using Synod.Transport.Links;
@@ -94,7 +95,11 @@ internal sealed class TcpPeers : IPeerLinks
     }
 
     /// <inheritdoc/>
-    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
+        TrySend(to, lane, new FrameParts([], frame));
+
+    /// <inheritdoc/>
+    public bool TrySend(NodeId to, PeerLane lane, FrameParts frame)
     {
         if (Find(to)?.LaneOf(lane) is not { } found)
         {

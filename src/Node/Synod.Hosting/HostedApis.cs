@@ -2,6 +2,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Checkup;
 using Synod.Hosting.Http;
+using Synod.Hosting.Limits;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
 using Synod.Hosting.Threads;
@@ -53,6 +54,7 @@ internal static class HostedApis
             },
             Memory = limits.Memory,
             Ledger = limits.Ledger,
+            Spill = options.FilesInMemory is null ? new SpillFile(options.DataDirectory, setup.Log) : null,
             Quota = limits.Quota,
             TotalQuota = limits.TotalQuota,
             Clients = limits.Clients,

@@ -5,6 +5,7 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
 using Synod.Hosting.Http;
+using Synod.Hosting.Limits;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
@@ -71,6 +72,9 @@ internal sealed class HostedNode
 
     /// <summary>Where an API claims its memory.</summary>
     public MemoryLedger Ledger { get; init; } = new();
+
+    /// <inheritdoc cref="ClientContext.Spill"/>
+    public SpillFile? Spill { get; init; }
 
     /// <summary>
     /// The memory of the keys. Other stores can lower it below <see cref="MemoryBudget.StoreBytesMax"/>.
@@ -148,7 +152,7 @@ internal sealed class HostedNode
     /// <param name="api">The name of the API in metrics and memory shares, such as <c>redis</c>.</param>
     public ClientContext ContextOf(string api)
     {
-        var context = new ClientContext(api) { Authenticator = Authenticator, Ledger = Ledger };
+        var context = new ClientContext(api) { Authenticator = Authenticator, Ledger = Ledger, Spill = Spill };
         Http.Measure(api, context.Requests);
         context.Requests.Refusals = Http.RefusalsOf(api);
         return context;

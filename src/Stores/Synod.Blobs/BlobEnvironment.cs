@@ -36,6 +36,9 @@ internal sealed record BlobEnvironment(
     /// <summary>Only <see cref="BlobNode.AreMembersUpgraded"/> calls it.</summary>
     public Func<bool> AreMembersUpgraded { get; init; } = static () => true;
 
+    /// <summary>Whether all members understand the messages of format 9.</summary>
+    internal Func<bool> IsGateOpen { get; init; } = static () => true;
+
     /// <summary>Whether the last listing of the disk could read all its directories and packs.</summary>
     internal Func<bool> WasListingComplete { get; init; } = static () => true;
 

@@ -132,12 +132,9 @@ internal sealed class BlobNode
             : throw new BlobException(BlobFailure.Missing, "The object was replaced or deleted while it was read.");
     }
 
-    /// <summary>Reads a chunk from this node's disk, or else from another node.</summary>
-    public Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id) => ReadAsync(id, default);
-
-    /// <summary>Reads a chunk. The result may lie in the buffer, if that is long enough.</summary>
-    public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id, Memory<byte> buffer) =>
-        await Environment.Disk.ReadAsync(id, buffer) ?? await Actor.RunAsync(() => Copies.ReadAsync(id));
+    /// <summary>Reads a chunk from this node's disk, or else from another node. The caller may release it.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkId id) =>
+        await Environment.Disk.ReadAsync(id) ?? await Actor.RunAsync(() => Copies.ReadAsync(id));
 
     /// <summary>
     /// For the result of a change that would fail if it were repeated. After a lost write, a member without a vote

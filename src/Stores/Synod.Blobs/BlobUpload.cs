@@ -1,19 +1,23 @@
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
+using Synod.Paxos;
 using Synod.Registers;
 
 namespace Synod.Blobs;
 
 /// <summary>
-/// Writes one blob. The order of its steps makes collection safe (decision 0019): the object's register names the
-/// upload, then the blob's list names a chunk, and only then a node is asked to keep that chunk. The reads for
-/// the commit run beside these steps (decision 0071).
+/// Writes one blob, or the blobs of a copy. The order of its steps makes collection safe (decision 0019): the object's
+/// register names the upload, then the blob's list names a chunk, and only then a node is asked to keep that chunk. The
+/// reads for the commit run beside these steps (decision 0071).
 /// </summary>
 /// <remarks>Call one method at a time. After a failure, only dispose the upload.</remarks>
 internal sealed class BlobUpload : IDisposable
 {
     /// <summary>The most chunks of one upload that wait for their quorum.</summary>
     public const int ChunksInFlightMax = 3;
+
+    /// <summary>The most lists of chunks that one copy reads or writes together.</summary>
+    public const int ListsInFlightMax = 64;
 
     private const int CommitAttemptsMax = 8;
 
@@ -22,6 +26,10 @@ internal sealed class BlobUpload : IDisposable
     private readonly List<ChunkId> _chunks = [];
     private readonly UploadCopies _copies;
     private volatile bool _isDisposed;
+    private volatile ulong[] _blobs = [];
+
+    /// <summary>The chunks of each blob, as a range of all chunks.</summary>
+    private List<Range> _lists = [Range.All];
 
     /// <summary>The outcome of the announcement. It is empty if the record does not name this upload.</summary>
     private Task<ReadOnlyMemory<byte>>? _announcing;
@@ -37,12 +45,14 @@ internal sealed class BlobUpload : IDisposable
         _node = node;
         _key = key;
         _copies = new UploadCopies(node, () => _isDisposed);
-        Blob = node.NewId();
-        node.Uploads[Blob] = this;
+        TakeNewIds();
     }
 
     /// <summary>The id of the blob. It can change while chunks are added.</summary>
-    public ulong Blob { get; private set; }
+    public ulong Blob => _blobs[0];
+
+    /// <summary>After <see cref="SharePartsAsync"/>, the id for each part.</summary>
+    public IReadOnlyList<ulong> Blobs => _blobs;
 
     internal ObjectKey Key => _key;
 
@@ -52,18 +62,41 @@ internal sealed class BlobUpload : IDisposable
     private bool HasRival => _node.Uploads.Any(other => other.Value != this && other.Value._key == _key);
 
     /// <summary>Adds a chunk. Its memory must never change.</summary>
-    public async Task AddAsync(ReadOnlyMemory<byte> content)
+    public Task AddAsync(ReadOnlyMemory<byte> content) => AddAllAsync([(ChunkId.Of(content.Span), content)]);
+
+    /// <summary>Adds chunks with one write of the list. The caller may release their memory after the call.</summary>
+    /// <returns>A task that ends when they have their quorums. The commit reports its failure.</returns>
+    public async Task<Task> AddAllAsync(IReadOnlyList<(ChunkId Id, ReadOnlyMemory<byte> Content)> chunks)
     {
-        var id = ChunkId.Of(content.Span);
-        await ListAsync([id]);
-        await _copies.StoreAsync(id, content);
+        await ListAsync([.. chunks.Select(static chunk => chunk.Id)]);
+        List<Task> storing = [];
+        foreach (var (id, content) in chunks)
+        {
+            storing.Add(await _copies.StoreAsync(id, content));
+        }
+        return Task.WhenAll(storing);
     }
 
     /// <summary>Adds the chunks of another blob. They are transferred only if no quorum has them.</summary>
     public async Task ShareAsync(IReadOnlyList<ChunkId> chunks)
     {
         await ListAsync(chunks);
-        await _copies.ConfirmAsync(chunks);
+        await _copies.ShareAsync(chunks);
+    }
+
+    /// <summary>Like <see cref="ShareAsync"/>, with a blob for each part. It must be the only content.</summary>
+    public Task SharePartsAsync(IReadOnlyList<IReadOnlyList<ChunkId>> parts)
+    {
+        Check.That(_chunks.Count == 0 && _announcing is null && parts.Count > 0);
+        List<ChunkId> all = [];
+        _lists = [];
+        foreach (var part in parts)
+        {
+            _lists.Add(all.Count..(all.Count + part.Count));
+            all.AddRange(part);
+        }
+        TakeNewIds();
+        return ShareAsync(all);
     }
 
     /// <summary>Waits until every chunk is on a quorum, and then changes the object in one step.</summary>
@@ -94,7 +127,7 @@ internal sealed class BlobUpload : IDisposable
     public void Dispose()
     {
         _isDisposed = true;
-        _node.Uploads.TryRemove(Blob, out _);
+        ForgetIds();
     }
 
     /// <summary>
@@ -116,9 +149,18 @@ internal sealed class BlobUpload : IDisposable
         (_witness is not null && await _witness is { Deletion: 0 } current && current.Id == bucket.Id)
         || await _node.Catalog.ConfirmBucketAsync(bucket);
 
+    private void TakeNewIds()
+    {
+        ForgetIds();
+        _blobs = [.. _lists.Select(_ => _node.NewId())];
+        Array.ForEach(_blobs, blob => _node.Uploads[blob] = this);
+    }
+
+    private void ForgetIds() => Array.ForEach(_blobs, blob => _node.Uploads.TryRemove(blob, out _));
+
     private ObjectRecord Commit(ObjectRecord record, Func<ObjectRecord, ObjectRecord> change) => _chunks.Count == 0
         ? change(record.WithoutUpload(Blob))
-        : record.Commit(Blob, _copies.OldestConfiguration, change);
+        : record.Commit(_blobs, _copies.OldestConfiguration, change);
 
     private Task<ReadOnlyMemory<byte>> AnnounceAsync() =>
         _node.Registers.ChangeAsync(Register, CompareAndSet.EncodeAnnouncement(Blob, _node.Environment.Self));
@@ -196,14 +238,13 @@ internal sealed class BlobUpload : IDisposable
         {
             try
             {
-                await WriteListAsync(isFirst: earlier == 0 || Blob != firstBlob);
+                await WriteListsAsync(isFirst: earlier == 0 || Blob != firstBlob);
                 break;
             }
             catch (BlobException e) when (IsLostWithVoter(e) && attempt < MetadataRelay.WriteAttemptsMax)
             {
                 // The lost write can still happen, and replace a later list. So the upload continues as another blob.
-                _node.Uploads.TryRemove(Blob, out _);
-                _node.Uploads[Blob = _node.NewId()] = this;
+                TakeNewIds();
                 if (_isDisposed)
                 {
                     Dispose(); // Otherwise no pass would ever cancel the new blob.
@@ -219,22 +260,26 @@ internal sealed class BlobUpload : IDisposable
         }
     }
 
-    private async Task WriteListAsync(bool isFirst)
+    private async Task WriteListsAsync(bool isFirst)
     {
         _seen = null; // It lacks this upload, or becomes too old in a long one.
         if (isFirst)
         {
-            _announcing ??= HasRival ? null : AnnounceAsync();
+            _announcing ??= _blobs.Length > 1 || HasRival ? null : AnnounceAsync();
             if (await EndAnnouncementAsync())
             {
                 _seen ??= _node.Registers.ReadAsync(Register);
             }
             else
             {
-                await _node.Catalog.UpdateAsync(
-                    _key, record => record.Begin(Blob, _node.Environment.Self, _node.Uploads.ContainsKey));
+                await _node.Catalog.UpdateAsync(_key, record => _blobs.Aggregate(
+                    record, (begun, blob) => begun.Begin(blob, _node.Environment.Self, _node.Uploads.ContainsKey)));
             }
         }
-        await _node.Registers.WriteAsync(RegisterKeys.OfList(_key, Blob), RecordCodec.Write(_chunks));
+        foreach (var together in _blobs.Zip(_lists).Chunk(ListsInFlightMax))
+        {
+            await Task.WhenAll(together.Select(list => _node.Registers.WriteAsync(
+                RegisterKeys.OfList(_key, list.First), RecordCodec.Write(_chunks[list.Second]))));
+        }
     }
 }

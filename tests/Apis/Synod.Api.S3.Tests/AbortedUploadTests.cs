@@ -64,7 +64,7 @@ public sealed class AbortedUploadTests(RunningStore store) : IClassFixture<Runni
         public async Task ServeAsync(HttpContext http)
         {
             var time = new ManualTime();
-            using var call = new S3Call(http, null!, null!, null!, new(0), new(), time, null!);
+            using var call = new S3Call(http, null!, new(), null!, new(), time, null!);
             var reading = call.ReadBodyAsync(new byte[10]).AsTask();
             time.Advance(TimeSpan.FromMinutes(1));
             http.Response.StatusCode = S3Exception.From((await Record.ExceptionAsync(() => reading))!)!.Status;

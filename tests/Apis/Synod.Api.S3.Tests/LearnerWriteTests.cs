@@ -137,12 +137,12 @@ public sealed class LearnerWriteTests
                 break;
             case "copy":
                 (headers["x-amz-copy-source"], headers["if-none-match"]) = ("b/source", "*");
-                await PutOperations.CopyAsync(call, Bucket, Key);
+                await CopyOperations.CopyAsync(call, Bucket, Key);
                 break;
             case "copy onto itself":
                 (headers["x-amz-copy-source"], headers["x-amz-metadata-directive"]) = ("b/k", "REPLACE");
                 headers["x-amz-copy-source-if-unmodified-since"] = "Sat, 01 Jan 2000 00:00:00 GMT";
-                await PutOperations.CopyAsync(call, Bucket, Key);
+                await CopyOperations.CopyAsync(call, Bucket, Key);
                 break;
             case "delete":
                 headers["if-match"] = Old.ETag;

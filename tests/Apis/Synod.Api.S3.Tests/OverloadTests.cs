@@ -1,14 +1,14 @@
 using System.IO.Pipelines;
-using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Synod.Api.S3.Protocol;
+using Synod.Api.S3.Transfers;
 using Synod.Hosting.Limits;
 
 namespace Synod.Api.S3.Tests;
 
-/// <summary>Stalled clients hold limited memory, and lose it soon if other clients need it.</summary>
-public sealed class OverloadTests : IDisposable
+/// <summary>Without room on the disk, stalled clients hold limited memory, and lose it if others need it.</summary>
+public sealed class OverloadTests
 {
     private const int LongBytes = 200_000;
     private const int BlockingSecondsMax = 10;
@@ -16,8 +16,13 @@ public sealed class OverloadTests : IDisposable
     private static readonly string LongText = new('x', LongBytes);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrencyLimiter _transfers = new(new() { PermitLimit = 1, QueueLimit = 1 });
-    private readonly ByteBudget _answers = new(LongBytes);
+    private readonly TransferMemory _memory = new()
+    {
+        Pieces = new ByteBudget(3 * TransferMemory.PieceBytes),
+        Chunks = new ByteBudget(LongBytes + 1),
+        Answers = new ByteBudget(LongBytes),
+    };
+
     private readonly Lifetime _connection = new();
     private readonly PeriodicTime _time = new();
     private readonly LogLines _log = [];
@@ -26,14 +31,14 @@ public sealed class OverloadTests : IDisposable
     [Checklist("30")]
     public async Task Unread_answers_refuse_long_reads_but_never_the_result_of_a_write()
     {
-        using var read = Calls.Of("GET", "/b", answers: _answers);
+        using var read = Calls.Of("GET", "/b", memory: _memory);
         using (var stalled = StalledCall())
         {
             Assert.False(stalled.SendAsync("List", LongText).IsCompleted);
             var error = await Assert.ThrowsAsync<S3Exception>(() => read.SendAsync("List", LongText));
             Assert.Equal("SlowDown", error.Code);
             await read.SendAsync("List", "short");
-            using var write = Calls.Of("POST", "/b?delete", answers: _answers);
+            using var write = Calls.Of("POST", "/b?delete", memory: _memory);
             await write.SendAsync("DeleteResult", LongText);
             Assert.True(IsAbortedAfter(BlockingSecondsMax));
         }
@@ -44,14 +49,14 @@ public sealed class OverloadTests : IDisposable
     [InlineData(true)]
     [InlineData(false)]
     [Checklist("30")]
-    public async Task A_stalled_transfer_ends_early_only_if_another_one_waits(bool isUpload)
+    public async Task A_stalled_transfer_ends_early_only_if_others_need_its_memory(bool isUpload)
     {
         using var call = StalledCall();
-        await call.ReserveAsync(LongBytes);
-        var buffer = new byte[LongBytes];
-        _ = isUpload ? call.ReadBodyAsync(buffer).AsTask() : call.WriteBodyAsync(buffer, default).AsTask();
+        var (buffer, bytes) = (await call.BufferAsync(LongBytes), new byte[LongBytes]);
+        buffer.BeginWith(Task.FromResult<ReadOnlyMemory<byte>>(bytes));
+        _ = isUpload ? call.ReadBodyAsync(bytes).AsTask() : call.WriteBodyAsync(buffer).AsTask();
         Assert.False(IsAbortedAfter(2 * BlockingSecondsMax));
-        _ = _transfers.AcquireAsync().AsTask();
+        _memory.Chunks.Take(LongBytes);
         Assert.True(IsAbortedAfter(1));
         _time.Tick();
         Assert.Contains("has stalled for 21 seconds", Assert.Single(_log), StringComparison.Ordinal);
@@ -61,13 +66,13 @@ public sealed class OverloadTests : IDisposable
     [InlineData(1, true)]
     [InlineData(20_000, false)]
     [Checklist("30")]
-    public async Task An_upload_keeps_its_permit_while_it_makes_progress(int bytesPerSecond, bool isAborted)
+    public async Task An_upload_keeps_its_memory_while_it_makes_progress(int bytesPerSecond, bool isAborted)
     {
         using var call = StalledCall();
         var body = new Pipe();
         call.Http.Features.Set<IRequestBodyPipeFeature>(new Body(body.Reader));
-        await call.ReserveAsync(LongBytes);
-        _ = _transfers.AcquireAsync().AsTask();
+        await call.BufferAsync(LongBytes);
+        _memory.Chunks.Take(LongBytes);
         for (var i = 0; i < 2 * BlockingSecondsMax; i++)
         {
             var reading = call.ReadBodyAsync(new byte[bytesPerSecond]).AsTask();
@@ -81,21 +86,30 @@ public sealed class OverloadTests : IDisposable
 
     [Fact]
     [Checklist("30")]
-    public async Task The_wait_for_a_permit_ends_with_SlowDown()
+    public async Task The_wait_for_memory_ends_with_SlowDown()
     {
-        using var taken = await _transfers.AcquireAsync();
+        _memory.Chunks.Take(2 * LongBytes);
         var time = new ManualTime();
-        using var call = Calls.Of("PUT", "/b/k", time, transfers: _transfers);
-        var waiting = call.ReserveAsync(LongBytes);
+        using var call = Calls.Of("PUT", "/b/k", time, memory: _memory);
+        var waiting = call.BufferAsync(LongBytes).AsTask();
         time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal("SlowDown", (await Assert.ThrowsAsync<S3Exception>(() => waiting.WaitAsync(Patience))).Code);
     }
 
-    public void Dispose() => _transfers.Dispose();
+    [Fact]
+    [Checklist("30")]
+    public async Task Too_many_long_transfers_refuse_a_further_one_but_no_short_one()
+    {
+        _memory.Pieces.Take(_memory.Pieces.BytesMax);
+        using var call = Calls.Of("PUT", "/b/k", memory: _memory);
+        await call.BufferAsync(TransferMemory.PieceBytes);
+        var error = await Assert.ThrowsAsync<S3Exception>(() => call.BufferAsync(LongBytes).AsTask());
+        Assert.Equal("SlowDown", error.Code);
+    }
 
     private S3Call StalledCall()
     {
-        var call = Calls.Of("GET", "/b", _time, transfers: _transfers, answers: _answers, log: _log);
+        var call = Calls.Of("GET", "/b", _time, memory: _memory, log: _log);
         call.Http.Features.Set<IHttpRequestLifetimeFeature>(_connection);
         call.Http.Request.Body = new Pipe().Reader.AsStream();
         call.Http.Response.Body = new Pipe().Writer.AsStream();

@@ -100,6 +100,6 @@ public sealed class OvertakenWriteTests
         call.Rights = AccessState.Initial.RightsOf(Caller.Anonymous);
         call.Http.Request.Headers["x-amz-copy-source"] = source;
         call.Http.Request.Headers["x-amz-metadata-directive"] = "REPLACE";
-        await PutOperations.CopyAsync(call, Bucket, Key);
+        await CopyOperations.CopyAsync(call, Bucket, Key);
     }
 }

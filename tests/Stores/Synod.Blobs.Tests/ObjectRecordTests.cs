@@ -15,15 +15,15 @@ public sealed class ObjectRecordTests
 
     [Fact]
     public void The_upload_of_a_removed_node_cannot_commit_after_it_is_cancelled() => Assert.Throws<BlobException>(
-        () => Running.Review(_ => true, Configuration.OfMajority(2)).Commit(Blob, 1, r => r.With(Version)));
+        () => Running.Review(_ => true, Configuration.OfMajority(2)).Commit([Blob], 1, r => r.With(Version)));
 
     [Fact]
     public void After_repair_has_passed_an_upload_needs_quorums_of_the_new_voters()
     {
         var passed = Running.Review(_ => true, new Configuration(5, [Other, Uploader], QuorumSystem.Majority(2)))
             .Review(_ => true, Configuration.OfMajority(3));
-        Assert.False(passed.Commit(Blob, 4, r => r.With(Version)).IsCommitted(Blob));
-        Assert.True(passed.Commit(Blob, 5, r => r.With(Version)).IsCommitted(Blob));
+        Assert.False(passed.Commit([Blob], 4, r => r.With(Version)).IsCommitted(Blob));
+        Assert.True(passed.Commit([Blob], 5, r => r.With(Version)).IsCommitted(Blob));
     }
 
     [Fact]

@@ -26,6 +26,7 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
             new BlobEnvironment(Voters.Voters[0], Registers, this, this, () => members, 1, () => { })
             {
                 Clock = () => Clock(null),
+                IsGateOpen = () => IsGateOpen,
             });
         _pass = new MaintenancePass(Node, new DiskReview(Node));
         foreach (var peer in Voters.Voters.Skip(1))
@@ -47,6 +48,8 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
     public Dictionary<ChunkId, ReadOnlyMemory<byte>?> Disk { get; } = [];
 
     public bool IsDiskFull { get; set; }
+
+    public bool IsGateOpen { get; set; } = true;
 
     public int Reads { get; private set; }
 
@@ -106,7 +109,8 @@ internal sealed class ScriptedCluster : IPeers, IChunkDisk
             var content = asksForTime
                 ? Metadata.RecordCodec.Write((ulong)Clock(to).UtcTicks)
                 : Sent.First(packet => packet.Id == request.Id).Content;
-            new ChunkPacket(ChunkMessage.Answer, request.Id, content, request.Ticket, status).Write(writer);
+            new ChunkPacket(ChunkMessage.Answer, request.Id, content, request.Ticket, status).WriteHeader(writer);
+            content.Span.CopyTo(writer.Take(content.Length));
             _events.Enqueue(new PeerEvent(PeerEventKind.Frame, to, lane, writer.Memory, default, null));
         }
         return true;

@@ -31,8 +31,8 @@ internal sealed class S3Calls(NodeMachine member)
         };
         http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = target;
         using var call = new S3Call(
-            http, member.Process!.Find(StoreName.Objects)!.Blobs!, Unlimited, Unlimited, new(long.MaxValue), new(),
-            TimeProvider.System, NullLogger.Instance);
+            http, member.Process!.Find(StoreName.Objects)!.Blobs!, new(), Unlimited, new(), TimeProvider.System,
+            NullLogger.Instance);
         call.Rights = AccessState.Initial.RightsOf(Caller.Anonymous);
         try
         {

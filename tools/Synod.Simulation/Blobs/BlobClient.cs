@@ -170,12 +170,15 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
         using var upload = node.NewUpload(key);
         world.Uncommitted.Add(upload.Blob);
         var (source, content) = (chance.Pick(world.Clients).Key, "");
+        IEnumerable<long>? sizes = null;
         if (chance.OneIn(3) && (await node.Catalog.ReadAsync(source)).Current is { } original)
         {
-            var chunks = await ChunksOfAsync(node, source, original);
+            var parts = await Task.WhenAll(original.Extents.Select(extent => node.ChunksOfAsync(source, extent.Blob)));
             await ThinkAsync(node);
-            await upload.ShareAsync(chunks);
+            await upload.SharePartsAsync(parts);
+            world.Uncommitted.UnionWith(upload.Blobs);
             content = original.ETag;
+            sizes = original.Extents.Select(static extent => extent.Size);
         }
         for (var left = content.Length > 0 ? 0 : chance.Between(1, 4); left > 0; left--)
         {
@@ -187,8 +190,9 @@ internal sealed class BlobClient(BlobWorld world, ObjectKey key, Chance chance)
         {
             var version = new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch) { ETag = content };
             _uncertain.Add(content);
-            world.Uncommitted.Remove(upload.Blob);
-            await upload.CommitAsync(r => r.With(version with { Extents = [new(upload.Blob, content.Length)] }));
+            world.Uncommitted.ExceptWith(upload.Blobs);
+            var extents = upload.Blobs.Zip(sizes ?? [content.Length], static (blob, size) => new Extent(blob, size));
+            await upload.CommitAsync(r => r.With(version with { Extents = [.. extents] }));
             _uncertain.Clear();
             (_acknowledged, Commits) = (content, Commits + 1);
         }

@@ -24,6 +24,9 @@ internal sealed class SimulatedChunkDisk(RegisterMachine machine, Chance chance,
         : chance.OneIn(20) ? ChunkStatus.Failed
         : Write(id, content));
 
+    public Task<ChunkStatus> FindAsync(ChunkId id) =>
+        RunAsync(() => Files.ContainsKey(id) ? ChunkStatus.Done : ChunkStatus.Missing);
+
     public Task<ChunkStatus> DeleteAsync(ChunkId id) => RunAsync(() =>
     {
         if (bug == BlobBug.DeletionsAreLate)

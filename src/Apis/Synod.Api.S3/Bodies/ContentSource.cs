@@ -1,4 +1,7 @@
+using System.Buffers;
 using System.Security.Cryptography;
+using Synod.Api.S3.Protocol;
+using Synod.Api.S3.Transfers;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Bodies;
@@ -32,6 +35,29 @@ internal abstract class ContentSource : IDisposable
             filled += count;
         }
         return filled;
+    }
+
+    /// <summary>Returns the next bytes in a buffer of the call, in memory. Only a form's file has fewer.</summary>
+    public async Task<TransferBuffer> ReceiveAsync(S3Call call, int bytes)
+    {
+        var buffer = await call.BufferAsync(bytes);
+        buffer.BeginWithRoom(bytes);
+        // Reads go through a piece, because the buffer can leave the memory while one waits for the client.
+        var piece = ArrayPool<byte>.Shared.Rent(Math.Min(bytes, TransferMemory.PieceBytes));
+        while (await FillAsync(piece.AsMemory(0, Math.Min(piece.Length, bytes - buffer.Length))) is > 0 and var count)
+        {
+            await buffer.AddAsync(piece.AsMemory(0, count));
+        }
+        ArrayPool<byte>.Shared.Return(piece);
+        if (!buffer.IsSpilled)
+        {
+            return buffer;
+        }
+        var loaded = await call.BufferAsync(buffer.Length);
+        loaded.BeginWithRoom(buffer.Length);
+        await buffer.MoveToAsync(loaded);
+        call.Buffers.Remove(buffer).Dispose();
+        return loaded;
     }
 
     /// <summary>Reads and verifies the whole content. The caller must have limited its length.</summary>

@@ -31,6 +31,27 @@ internal static class StoredChecksums
             ? [.. list.Split(',').Select(value => new Field(whole.Name, value))]
             : [];
 
+    /// <summary>The checksum of the whole content, if it is stored or follows from the CRCs of the parts.</summary>
+    public static Field? OfContent(ObjectVersion version)
+    {
+        if (Of(version) is not { } stored || TypeOf(stored) == Full)
+        {
+            return Of(version);
+        }
+        using var checksum = new Checksum(stored.Name);
+        var parts = OfParts(version);
+        if (checksum.Crc is not { } crc || parts.Length != version.Extents.Count)
+        {
+            return null;
+        }
+        var whole = 0UL;
+        foreach (var (part, extent) in parts.Zip(version.Extents))
+        {
+            whole = crc.Combine(whole, Convert.FromBase64String(part.Value), extent.Size);
+        }
+        return stored with { Value = Convert.ToBase64String(crc.ToBytes(whole)) };
+    }
+
     public static Field[] ToHeaders(IReadOnlyList<string> ofParts) =>
         ofParts.Count <= PartsMax ? [new(PartsHeader, string.Join(',', ofParts))] : [];
 

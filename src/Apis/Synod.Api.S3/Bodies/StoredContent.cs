@@ -1,73 +1,142 @@
-using System.Buffers;
 using Synod.Api.S3.Protocol;
-using Synod.Blobs;
+using Synod.Api.S3.Transfers;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Bodies;
 
-/// <summary>A range of a stored version.</summary>
+/// <summary>A range of a stored version. The request frees the buffers that are left at its end.</summary>
 internal sealed class StoredContent : ContentSource
 {
     private const int ChunkBytes = ChunkId.ContentBytesMax;
 
-    private readonly IAsyncEnumerator<ReadOnlyMemory<byte>> _pieces;
-    private ReadOnlyMemory<byte> _rest;
+    private readonly S3Call _call;
+    private readonly ObjectKey _key;
+    private readonly ObjectVersion _version;
+    private readonly ByteRange _range;
+    private readonly IAsyncEnumerator<TransferBuffer> _buffers;
+    private TransferBuffer? _current;
 
-    public StoredContent(BlobNode store, ObjectKey key, ObjectVersion version, ByteRange range) =>
-        (_pieces, Length) = (PiecesAsync(store, key, version, range).GetAsyncEnumerator(), range.Length);
-
-    /// <summary>Returns the next bytes; none at the end. They are valid until the next call.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> NextAsync(int bytesMax)
+    public StoredContent(S3Call call, ObjectKey key, ObjectVersion version, ByteRange range)
     {
-        if (_rest.IsEmpty && await _pieces.MoveNextAsync())
-        {
-            _rest = _pieces.Current;
-        }
-        var piece = _rest[..Math.Min(_rest.Length, bytesMax)];
-        _rest = _rest[piece.Length..];
-        return piece;
+        (_call, _key, _version, _range) = (call, key, version, range);
+        _buffers = BuffersAsync().GetAsyncEnumerator();
+        Length = range.Length;
     }
 
-    protected override async ValueTask<int> ReadAsync(Memory<byte> buffer)
+    /// <summary>Returns a buffer with the next bytes, which the caller takes from it; null at the end.</summary>
+    public async ValueTask<TransferBuffer?> NextAsync()
     {
-        var piece = await NextAsync(buffer.Length);
-        piece.CopyTo(buffer);
-        return piece.IsEmpty ? throw new InvalidOperationException("A read beyond the range.") : piece.Length;
+        if (_current is { Length: 0 })
+        {
+            _call.Buffers.Remove(_current).Dispose();
+            _current = null;
+        }
+        if (_current is null && await _buffers.MoveNextAsync())
+        {
+            _current = _buffers.Current;
+            await _current.LoadAsync();
+        }
+        return _current;
     }
 
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesAsync(
-        BlobNode store, ObjectKey key, ObjectVersion version, ByteRange range)
+    /// <summary>Returns the chunks of the range, if a blob with the same content has the same ones.</summary>
+    public async Task<IReadOnlyList<ChunkId>?> FindChunksAsync()
     {
-        if (!version.Inline.IsEmpty)
+        List<ChunkId> chunks = [];
+        var bytes = 0L;
+        await foreach (var part in PartsAsync())
         {
-            yield return version.Inline.Slice((int)range.Start, (int)range.Length);
-        }
-        // A new array for each chunk would cause collections of the whole heap.
-        var buffers = new byte[2][];
-        var offset = 0L;
-        foreach (var extent in version.Extents)
-        {
-            var (from, to) = (Math.Max(0, range.Start - offset), Math.Min(extent.Size, range.End - offset));
-            offset += extent.Size;
-            var chunks = from < to ? await store.ChunksOfAsync(key, extent.Blob) : [];
-            for (Task<ReadOnlyMemory<byte>>? ahead = null; from < to;)
+            if (part.Count != part.ChunkLength || bytes % ChunkBytes != 0)
             {
-                var (index, skipped) = ((int)(from / ChunkBytes), (int)(from % ChunkBytes));
-                var count = (int)Math.Min(ChunkBytes - skipped, to - from);
-                var chunk = await (ahead ?? store.ReadAsync(chunks[index], BufferOf(index)));
+                return null;
+            }
+            chunks.Add(part.Id);
+            bytes += part.Count;
+        }
+        return chunks.Count > 0 ? chunks : null;
+    }
+
+    /// <summary>Reads the whole content for its entity tag and its checksum.</summary>
+    public Task DigestAsync() => ReadToEndAsync(FillAsync);
+
+    /// <summary>Reads the whole content for one checksum, without the cost of the entity tag.</summary>
+    public async Task<Field> CalculateAsync(string header)
+    {
+        using var checksum = new Checksum(header);
+        await ReadToEndAsync(async piece =>
+        {
+            var count = await ReadAsync(piece);
+            checksum.Append(piece.Span[..count]);
+            return count;
+        });
+        return new Field(checksum.Header, checksum.ToBase64());
+    }
+
+    protected override async ValueTask<int> ReadAsync(Memory<byte> buffer) =>
+        await (await NextAsync() ?? throw new InvalidOperationException("A read beyond the range.")).TakeAsync(buffer);
+
+    private async Task ReadToEndAsync(Func<Memory<byte>, Task<int>> read)
+    {
+        var piece = new byte[Math.Min(Length, TransferMemory.PieceBytes)];
+        for (var left = Length; left > 0;)
+        {
+            left -= await read(piece.AsMemory(0, (int)Math.Min(left, piece.Length)));
+        }
+        await NextAsync(); // It frees the last chunk.
+    }
+
+    /// <summary>The next chunk is read while the caller takes one, unless other requests need the memory.</summary>
+    private async IAsyncEnumerable<TransferBuffer> BuffersAsync()
+    {
+        if (!_version.Inline.IsEmpty && _range.Length > 0)
+        {
+            yield return _call.Buffers.ForAnswer(_version.Inline.Slice((int)_range.Start, (int)_range.Length), false);
+        }
+        TransferBuffer? earlier = null;
+        await foreach (var part in PartsAsync())
+        {
+            _call.Http.RequestAborted.ThrowIfCancellationRequested();
+            if (earlier is not null && !_call.Buffers.HasSpareMemory)
+            {
+                yield return earlier;
+                earlier = null;
+            }
+            var buffer = await _call.BufferAsync(part.ChunkLength);
+            buffer.BeginWith(ReadAsync(part));
+            if (earlier is not null)
+            {
+                yield return earlier;
+            }
+            earlier = buffer;
+        }
+        if (earlier is not null)
+        {
+            yield return earlier;
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(ChunkPart part) =>
+        (await _call.Store.ReadAsync(part.Id)).Slice(part.Start, part.Count);
+
+    private async IAsyncEnumerable<ChunkPart> PartsAsync()
+    {
+        var offset = 0L;
+        foreach (var extent in _version.Extents)
+        {
+            var (from, to) = (Math.Max(0, _range.Start - offset), Math.Min(extent.Size, _range.End - offset));
+            offset += extent.Size;
+            var chunks = from < to ? await _call.Store.ChunksOfAsync(_key, extent.Blob) : [];
+            while (from < to)
+            {
+                var start = (int)(from % ChunkBytes);
+                var length = (int)Math.Min(ChunkBytes, extent.Size - (from - start));
+                var count = (int)Math.Min(length - start, to - from);
+                yield return new ChunkPart(chunks[(int)(from / ChunkBytes)], length, start, count);
                 from += count;
-                ahead = from < to ? store.ReadAsync(chunks[index + 1], BufferOf(index + 1)) : null;
-                yield return chunk.Slice(skipped, count);
             }
         }
-        // After a failure the buffers are not returned, because a read may still fill one.
-        foreach (var buffer in buffers.OfType<byte[]>())
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-
-        Memory<byte> BufferOf(int index) =>
-            range.Length < ChunkBytes ? default : buffers[index % 2] ??= ArrayPool<byte>.Shared.Rent(ChunkBytes);
     }
+
+    private readonly record struct ChunkPart(ChunkId Id, int ChunkLength, int Start, int Count);
 }

@@ -7,8 +7,8 @@ using Synod.Api.S3.Operations;
 using Synod.Api.S3.Protocol;
 using Synod.Api.S3.Settings;
 using Synod.Api.S3.Signatures;
+using Synod.Api.S3.Transfers;
 using Synod.Blobs;
-using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Forms;
@@ -95,21 +95,8 @@ internal static class FormUpload
 
     private static async Task<long> UploadAsync(S3Call call, BlobUpload upload, FormBody form, FormPolicy? policy)
     {
-        var (size, sizeMax) = (0L, Math.Min(policy?.BytesMax ?? long.MaxValue, PutOperations.BlobBytesMax));
-        await call.ReserveAsync(form.Length);
-        // The body is longer than the file, so only the last chunk of the file leaves its buffer unfilled.
-        for (var isFull = true; isFull;)
-        {
-            var chunk = GC.AllocateUninitializedArray<byte>((int)Math.Min(form.Length, ChunkId.ContentBytesMax));
-            var count = await form.FillAsync(chunk);
-            (size, isFull) = (size + count, count == chunk.Length);
-            if (size > sizeMax)
-            {
-                throw new S3Exception(400, "EntityTooLarge", $"The file may have at most {sizeMax} bytes.");
-            }
-            await (count > 0 ? upload.AddAsync(chunk.AsMemory(0, count)) : Task.CompletedTask);
-        }
-        await form.FinishAsync();
+        var size = await new ChunkUpload(call, upload, form)
+            .RunAsync(Math.Min(policy?.BytesMax ?? long.MaxValue, PutOperations.BlobBytesMax));
         return size < policy?.BytesMin
             ? throw new S3Exception(400, "EntityTooSmall", $"The file needs at least {policy.BytesMin} bytes.")
             : size;

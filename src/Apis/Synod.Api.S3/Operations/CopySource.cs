@@ -41,10 +41,6 @@ internal sealed record CopySource(ObjectKey Key, ObjectVersion Version, bool Nam
         }
     }
 
-    public async Task<StoredContent> OpenAsync(S3Call call, string? range = null)
-    {
-        var size = Version.Size;
-        await call.ReserveAsync(size);
-        return new(call.Store, Key, Version, range is null ? new(0, size) : ByteRange.ParseExact(range, size));
-    }
+    public StoredContent Open(S3Call call, string? range = null) =>
+        new(call, Key, Version, range is null ? new(0, Version.Size) : ByteRange.ParseExact(range, Version.Size));
 }

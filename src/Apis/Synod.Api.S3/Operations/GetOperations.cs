@@ -9,7 +9,8 @@ namespace Synod.Api.S3.Operations;
 
 internal static class GetOperations
 {
-    private const int WriteBytesMax = 256 << 10;
+    /// <summary>The unsent bytes that the operating system keeps for a client.</summary>
+    private const int QueuedBytesMax = 256 << 10;
 
     public static async Task GetAsync(S3Call call, Bucket bucket, ObjectKey key, Task<ObjectRecord>? reading = null)
     {
@@ -26,13 +27,12 @@ internal static class GetOperations
         var part = RangeOf(call, version);
         var range = part ?? new ByteRange(0, size);
         var isHead = call.Method == "HEAD";
-        await call.ReserveAsync(isHead ? 0 : size); // A short range needs a whole chunk too.
-        if (!isHead && range.Length > WriteBytesMax)
+        if (!isHead && range.Length > QueuedBytesMax)
         {
-            SendQueue.Limit(call.Http.Features, WriteBytesMax);
+            SendQueue.Limit(call.Http.Features, QueuedBytesMax);
         }
-        using var content = new StoredContent(call.Store, key, version, isHead ? default : range);
-        var piece = await content.NextAsync(WriteBytesMax); // Until here a failure gets a proper error.
+        using var content = new StoredContent(call, key, version, isHead ? default : range);
+        var buffer = await content.NextAsync(); // Until here a failure gets a proper error.
         ObjectHeaders.Write(call, version, isWhole: part is null);
         if (call.Guest is null)
         {
@@ -44,9 +44,9 @@ internal static class GetOperations
             response.StatusCode = 206;
             call.Answer.ContentRange = $"bytes {range.Start}-{range.End - 1}/{size}";
         }
-        for (; !piece.IsEmpty; piece = await content.NextAsync(WriteBytesMax))
+        for (; buffer is not null; buffer = await content.NextAsync())
         {
-            await call.WriteBodyAsync(piece, call.RestartIdleTimeout());
+            await call.WriteBodyAsync(buffer);
         }
     }
 

@@ -5,7 +5,6 @@ using System.Text;
 using System.Xml.Linq;
 using Synod.Api.S3.Bodies;
 using Synod.Api.S3.Protocol;
-using Synod.Blobs.Chunks;
 using Synod.Blobs.Metadata;
 
 namespace Synod.Api.S3.Operations;
@@ -130,15 +129,8 @@ internal sealed class MultipartChecksums(S3Call call, ObjectKey key, XElement re
 
     private async Task<string> CalculateAsync(string header, Part part)
     {
-        using var checksum = new Checksum(header);
-        await call.ReserveAsync(part.Extent.Size);
         var version = new ObjectVersion(ObjectVersion.NullId, part.Modified) { Extents = [part.Extent] };
-        using var content = new StoredContent(call.Store, key, version, new ByteRange(0, part.Extent.Size));
-        while (await content.NextAsync(ChunkId.ContentBytesMax) is { IsEmpty: false } piece)
-        {
-            call.Http.RequestAborted.ThrowIfCancellationRequested();
-            checksum.Append(piece.Span);
-        }
-        return checksum.ToBase64();
+        using var content = new StoredContent(call, key, version, new ByteRange(0, part.Extent.Size));
+        return (await content.CalculateAsync(header)).Value;
     }
 }

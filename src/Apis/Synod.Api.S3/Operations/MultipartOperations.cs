@@ -41,14 +41,17 @@ internal static class MultipartOperations
         }
         var chosen = MultipartChecksums.ChosenFor(Find(call, await call.Catalog.ReadAsync(key)).Draft);
         using ContentSource content = CopySource.IsIn(call)
-            ? await (await CopySource.FindAsync(call)).OpenAsync(call, call.Header("x-amz-copy-source-range"))
+            ? (await CopySource.FindAsync(call)).Open(call, call.Header("x-amz-copy-source-range"))
             : new RequestBody(call);
         if (content is StoredContent && chosen is not null)
         {
             content.Checksum = new Checksum(chosen);
         }
         using var upload = call.Store.NewUpload(key);
-        var part = new Part(number, await PutOperations.UploadAsync(call, upload, content), content.ETag, call.Now)
+        var extent = content is StoredContent stored
+            ? await CopyOperations.CopyRangeAsync(call, upload, stored)
+            : await PutOperations.UploadAsync(call, upload, content);
+        var part = new Part(number, extent, content.ETag, call.Now)
         {
             ChecksumFingerprint = content.Checksums is [var checksum] ? MultipartChecksums.FingerprintOf(checksum) : 0,
         };

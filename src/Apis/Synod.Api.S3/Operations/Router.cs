@@ -101,7 +101,7 @@ internal static class Router
             ("GET" or "HEAD", null) => GetOperations.GetAsync(call, bucket, key, start.RecordIn(bucket)),
             ("PUT", null) when call.Target["partNumber"] is not null =>
                 throw S3Exception.Argument("uploadId is missing."),
-            ("PUT", null) when CopySource.IsIn(call) => PutOperations.CopyAsync(call, bucket, key),
+            ("PUT", null) when CopySource.IsIn(call) => CopyOperations.CopyAsync(call, bucket, key),
             ("PUT", null) => PutOperations.PutAsync(call, bucket, key, start.UploadOf(key)),
             ("DELETE", null) => DeleteOperations.DeleteAsync(call, bucket),
             ("POST", "uploads") => MultipartOperations.CreateAsync(call, bucket, key),

@@ -9,11 +9,11 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Synod.Api.S3.Settings;
 using Synod.Api.S3.Signatures;
+using Synod.Api.S3.Transfers;
 using Synod.Blobs;
 using Synod.Blobs.Metadata;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
-using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using Synod.KeyValue.Access;
 using Synod.Transport.Tls;
@@ -22,26 +22,18 @@ namespace Synod.Api.S3.Protocol;
 
 /// <summary>One request with its caller and its answer.</summary>
 internal sealed class S3Call(
-    HttpContext http, BlobNode store, RateLimiter transfers, RateLimiter batches, ByteBudget answers,
-    RequestMetrics metrics, TimeProvider time, ILogger log) : IDisposable
+    HttpContext http, BlobNode store, TransferMemory memory, RateLimiter batches, RequestMetrics metrics,
+    TimeProvider time, ILogger log) : IDisposable
 {
     /// <summary>Roles grant access to the object <c>b/k</c> as if it were the key <c>s3/b/k</c>.</summary>
     private const string RightsPrefix = "s3/";
 
-    /// <summary>Shorter transfers need no permit. The limit on connections bounds their memory.</summary>
-    private const int SmallBytesMax = 64 << 10;
-
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>The longest wait for a permit. The AWS clients give up after a minute without an answer.</summary>
-    private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(50);
 
     /// <summary>Above the idle timeout, so that an idle upload still gets its error.</summary>
     public static readonly TimeSpan StalledMax = TimeSpan.FromSeconds(70);
 
     private StallTimer? _stall;
-    private int _answerBytes;
-    private RateLimitLease? _permit;
     private CancellationTokenSource? _idle;
     private CancellationTokenRegistration _abort;
     private int _bytesSinceRestart;
@@ -51,6 +43,10 @@ internal sealed class S3Call(
     public HttpContext Http => http;
 
     public BlobNode Store => store;
+
+    public TimeProvider Time => time;
+
+    public CallBuffers Buffers { get; } = new(memory, time);
 
     public Catalog Catalog => store.Catalog;
 
@@ -140,28 +136,15 @@ internal sealed class S3Call(
                 $" The host name begins with {name}. Is the bucket in the path? {BucketHosts.Remedy}")
             : S3Exception.NoSuchBucket());
 
-    /// <summary>Waits until the node has memory for a transfer.</summary>
-    public async Task ReserveAsync(long bytes)
+    /// <inheritdoc cref="CallBuffers.ForChunkAsync"/>
+    public async ValueTask<TransferBuffer> BufferAsync(int bytes)
     {
-        if (bytes <= SmallBytesMax || _permit is { IsAcquired: true })
+        var buffer = await Buffers.ForChunkAsync(bytes, http.RequestAborted);
+        if (Buffers.IsLong)
         {
-            return;
+            WatchForStall();
         }
-        using var deadline = new CancellationTokenSource(QueueTimeout, time);
-        using var abort = http.RequestAborted.Register(deadline.Cancel);
-        try
-        {
-            _permit = await transfers.AcquireAsync(1, deadline.Token);
-        }
-        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
-        {
-            // The answer is the same as for a full queue.
-        }
-        if (_permit is not { IsAcquired: true })
-        {
-            throw new S3Exception(503, "SlowDown", "Too many uploads and downloads wait on this node.");
-        }
-        WatchForStall();
+        return buffer;
     }
 
     /// <summary>
@@ -174,9 +157,9 @@ internal sealed class S3Call(
             : throw new S3Exception(503, "SlowDown", "Too many listings and deletions wait on this node.");
 
     /// <summary>
-    /// The token for the next read or write. It ends a stalled transfer, which would keep its permit.
+    /// The token for the next read. It ends a stalled upload, which would keep its buffers.
     /// </summary>
-    public CancellationToken RestartIdleTimeout()
+    private CancellationToken RestartIdleTimeout()
     {
         if (_idle is null)
         {
@@ -204,13 +187,28 @@ internal sealed class S3Call(
         return count;
     }
 
-    public async ValueTask WriteBodyAsync(ReadOnlyMemory<byte> piece, CancellationToken cancelled)
+    /// <summary>Sends a buffer in pieces, because the server keeps a copy of each until it has left.</summary>
+    public async ValueTask WriteBodyAsync(TransferBuffer buffer)
     {
-        _stall?.IsPaused = false;
-        metrics.Sent(piece.Length);
-        await http.Response.Body.WriteAsync(piece, cancelled);
-        _stall?.IsPaused = true;
-        _stall?.Rule.Restart();
+        await buffer.LoadAsync();
+        await http.Response.StartAsync();
+        var body = http.Response.BodyWriter;
+        while (buffer.Length > 0)
+        {
+            var wanted = Math.Min(buffer.Length, TransferMemory.PieceBytes);
+            var count = await buffer.TakeAsync(body.GetMemory(wanted)[..wanted]);
+            body.Advance(count);
+            metrics.Sent(count);
+            var flush = body.FlushAsync();
+            if (!flush.IsCompleted)
+            {
+                WatchForStall();
+            }
+            _stall?.IsPaused = false;
+            await Buffers.WaitAsync(flush);
+            _stall?.IsPaused = true;
+            _stall?.Rule.Restart();
+        }
     }
 
     public Task SendAsync(string root, params object?[] content)
@@ -224,8 +222,7 @@ internal sealed class S3Call(
     public void Dispose()
     {
         _stall?.Dispose();
-        answers.Return(Interlocked.Exchange(ref _answerBytes, 0));
-        _permit?.Dispose();
+        Buffers.Dispose();
         _abort.Dispose();
         _idle?.Dispose();
     }
@@ -236,7 +233,7 @@ internal sealed class S3Call(
         var body = http.Request.BodyReader;
         while (true)
         {
-            var read = await BodyReads.ReadAsync(http, idle);
+            var read = await Buffers.WaitAsync(BodyReads.ReadAsync(http, idle));
             var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, buffer.Length));
             var count = (int)part.Length;
             part.CopyTo(buffer.Span);
@@ -248,48 +245,24 @@ internal sealed class S3Call(
         }
     }
 
-    public async Task SendBytesAsync(byte[] bytes, string type)
+    /// <summary>It is not async, because its argument would then keep a spilled answer in memory.</summary>
+    public Task SendBytesAsync(byte[] bytes, string type)
     {
-        if (bytes.Length > SmallBytesMax)
-        {
-            // Only a read is refused, because SlowDown tells the client that nothing has changed.
-            if (Method == "GET" && answers.FreeBytes <= 0)
-            {
-                throw new S3Exception(503, "SlowDown", "Too many answers wait for clients to read them.");
-            }
-            _answerBytes = bytes.Length;
-            answers.Take(bytes.Length);
-            WatchForStall();
-        }
+        var answer = Buffers.ForAnswer(bytes, mayRefuse: Method == "GET");
         (http.Response.ContentType, http.Response.ContentLength) = (type, bytes.Length);
-        // The server copies each write into its own buffers, so the pieces are short.
-        for (var at = 0; at < bytes.Length; at += StallRule.ProgressBytesMin)
-        {
-            var piece = bytes.AsMemory(at, Math.Min(StallRule.ProgressBytesMin, bytes.Length - at));
-            await WriteBodyAsync(piece, CancellationToken.None);
-        }
+        return WriteBodyAsync(answer).AsTask();
     }
 
     /// <summary>A stalled client gets no error, because its request may have changed something.</summary>
-    private void WatchForStall() =>
-        _stall ??= new StallTimer(new(IsBlockingOthers) { StalledMax = StalledMax }, time, Evict) { IsPaused = true };
+    private void WatchForStall() => _stall ??= new StallTimer(
+        new StallRule(() => Buffers.IsBlockingOthers) { StalledMax = StalledMax }, time, Evict)
+    {
+        IsPaused = true,
+    };
 
     private void Evict()
     {
         log.ClientEvicted(http.Connection.RemoteIpAddress, (int)_stall!.Rule.Stalled.TotalSeconds);
         http.Abort();
-    }
-
-    private bool IsBlockingOthers()
-    {
-        try
-        {
-            return (_answerBytes > 0 && answers.FreeBytes <= 0)
-                || (_permit is not null && transfers.GetStatistics() is { CurrentQueuedCount: > 0 });
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // The node stops. An exception in a timer would end the process.
-        }
     }
 }

@@ -73,8 +73,10 @@ internal static class Xml
     public static async Task<XElement> ReadAsync(S3Call call, bool checksumIsOfBody = true)
     {
         using var body = new RequestBody(call, checksumIsOfBody);
-        await call.ReserveAsync(body.Length <= BytesMax ? body.Length : throw S3Exception.MalformedXml());
-        return Load(await body.ReadAllAsync());
+        var received = await body.ReceiveAsync(
+            call, body.Length <= BytesMax ? (int)body.Length : throw S3Exception.MalformedXml());
+        await body.FinishAsync();
+        return Load(received.Content.ToArray());
     }
 
     public static XElement Parse(string text) => Load(Encoding.UTF8.GetBytes(text));

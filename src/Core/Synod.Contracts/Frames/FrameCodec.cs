@@ -58,7 +58,11 @@ internal static class FrameCodec
     private const int HeaderSumBits = 24;
 
     /// <summary>Writes header and payload. Returns the number of bytes written.</summary>
-    public static int Write(Span<byte> into, FrameKind kind, ReadOnlySpan<byte> payload)
+    public static int Write(Span<byte> into, FrameKind kind, ReadOnlySpan<byte> payload) =>
+        Write(into, kind, new FrameParts([], payload));
+
+    /// <inheritdoc cref="Write(Span{byte}, FrameKind, ReadOnlySpan{byte})"/>
+    public static int Write(Span<byte> into, FrameKind kind, FrameParts payload)
     {
         Check.That(kind != FrameKind.None);
         var frame = into[..(HeaderBytes + payload.Length)];

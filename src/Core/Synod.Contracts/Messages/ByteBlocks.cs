@@ -1,3 +1,5 @@
+using Synod.Contracts.Memory;
+
 namespace Synod.Contracts.Messages;
 
 /// <summary>
@@ -46,6 +48,10 @@ internal sealed class ByteBlocks
         _used += bytes;
         return taken;
     }
+
+    /// <summary>Returns the memory for one long frame. Only the receivers of bulk frames release theirs.</summary>
+    public static Memory<byte> ForFrame(PeerLane lane, int bytes) =>
+        lane == PeerLane.Bulk ? LentMemory.Rent(bytes) : NewBlock(bytes);
 
     /// <summary>Returns an array of its own, outside the young generations. Its content is undefined.</summary>
     public static byte[] NewBlock(int bytes) =>

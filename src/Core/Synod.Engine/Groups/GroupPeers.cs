@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Synod.Contracts;
+using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
 using Synod.Engine.Log;
 using Synod.Paxos;
@@ -39,7 +40,7 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     }
 
     private readonly Lane[] _lanes = [new(), new(), new()];
-    private readonly ByteWriter _packet = new();
+    private readonly ByteWriter _packet = new(64);
     private long _framesDropped;
     private int _takes;
 
@@ -56,7 +57,12 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     public long FramesDropped => Volatile.Read(ref _framesDropped);
 
     /// <inheritdoc/>
-    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
+    public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => group == 0
+        ? shared.Links.TrySend(to, lane, frame)
+        : TrySend(to, lane, new FrameParts([], frame));
+
+    /// <inheritdoc/>
+    public bool TrySend(NodeId to, PeerLane lane, FrameParts frame)
     {
         if (group == 0)
         {
@@ -64,8 +70,8 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
         }
         _packet.Clear();
         GroupPacket.Begin(_packet, GroupPacketKind.Frame, group);
-        frame.CopyTo(_packet.Take(frame.Length));
-        return shared.Links.TrySend(to, lane, _packet.Span);
+        frame.Head.CopyTo(_packet.Take(frame.Head.Length));
+        return shared.Links.TrySend(to, lane, new FrameParts(_packet.Span, frame.Tail));
     }
 
     /// <inheritdoc/>

@@ -1,3 +1,5 @@
+using Synod.Contracts.Memory;
+
 namespace Synod.Storage.Disks;
 
 /// <summary>
@@ -38,7 +40,10 @@ internal interface IFileSystem
     IOpenFile? TryOpen(string path);
 
     /// <summary>Creates or overwrites a file, and syncs its content.</summary>
-    void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts);
+    /// <param name="path">The file.</param>
+    /// <param name="parts">Its content.</param>
+    /// <param name="bypassesCache">Saves the work of the page cache. The next read then needs the disk.</param>
+    void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts, bool bypassesCache = false);
 
     /// <summary>Renames a directory or a file. A file replaces another one.</summary>
     void Move(string from, string to);
@@ -72,4 +77,20 @@ internal interface IOpenFile : IDisposable
 
     /// <exception cref="EndOfStreamException">The file ends before the buffer is full.</exception>
     void Read(long offset, Span<byte> into);
+
+    /// <summary>Reads the first bytes into <see cref="LentMemory"/>, if wanted past the page cache.</summary>
+    /// <exception cref="EndOfStreamException">The file is shorter.</exception>
+    Memory<byte> ReadStart(int bytes, bool bypassesCache)
+    {
+        if (bypassesCache && TryReadUncached(bytes) is { } uncached)
+        {
+            return uncached;
+        }
+        var memory = LentMemory.Rent(bytes);
+        Read(0, memory.Span);
+        return memory;
+    }
+
+    /// <summary>Returns null if the caller must read through the page cache.</summary>
+    protected Memory<byte>? TryReadUncached(int bytes) => default(Memory<byte>?);
 }

@@ -42,10 +42,17 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
         }
     }
 
-    public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+    public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts, bool bypassesCache = false)
     {
         using var file = HeldFiles.Retry(() => File.OpenHandle(path, FileMode.Create, FileAccess.Write));
-        RandomAccess.Write(file, parts, 0);
+        if (bypassesCache && OperatingSystem.IsLinux())
+        {
+            UncachedFile.Write(file, parts);
+        }
+        else
+        {
+            RandomAccess.Write(file, parts, 0);
+        }
         FileSync.Run(file);
     }
 
@@ -93,6 +100,9 @@ internal sealed class LocalFileSystem(MemoryMedium? memory = null) : IFileSystem
                 offset += count;
             }
         }
+
+        Memory<byte>? IOpenFile.TryReadUncached(int bytes) =>
+            OperatingSystem.IsLinux() ? UncachedFile.TryRead(handle, bytes) : default(Memory<byte>?);
 
         public void Dispose() => handle.Dispose();
     }

@@ -52,7 +52,7 @@ internal sealed class Connection : IDisposable
             InlineCompletions.TryEnable(socket.Raw); // Decryption and bulk data would delay other sockets.
         }
         _sender = new Sender(this, socket, lane.Meter, options.SendBytesMax(lane.Which), options.HoldBytesMax);
-        _receiver = new Receiver(this, socket, options.ReceiveBufferBytes, options.FrameBytesMax);
+        _receiver = new Receiver(this, socket, lane.Which, options.ReceiveBufferBytes, options.FrameBytesMax);
     }
 
     public EndPoint? Remote { get; }
@@ -64,7 +64,7 @@ internal sealed class Connection : IDisposable
 
     public void StartReceiving() => _receiver.Execute();
 
-    public bool TrySend(ReadOnlySpan<byte> frame, bool mayWait) => IsOpen && _sender.TryQueue(frame, mayWait);
+    public bool TrySend(FrameParts frame, bool mayWait) => IsOpen && _sender.TryQueue(frame, mayWait);
 
     public void Flush() => _sender.Flush();
 

@@ -25,6 +25,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
     // The argument true turns off the capture of the execution context. No code here needs the context, and the capture
     // costs time at every operation.
     private readonly SocketAsyncEventArgs _operation = new(true);
+    private readonly PeerLane _lane;
     private readonly int _frameBytesMax;
     private readonly int _blockBytes;
     private readonly byte[] _largeHeader = new byte[FrameCodec.HeaderBytes];
@@ -33,21 +34,24 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
     private byte[] _block;
     private int _from;
     private int _to;
-    private byte[]? _large;
+    private Memory<byte> _large;
     private int _largeFilled;
     private FrameKind _largeKind;
     private volatile bool _isDiscarding;
     private bool _hasDiscardBlock;
 
-    public Receiver(Connection connection, PeerSocket socket, int blockBytes, int frameBytesMax)
+    public Receiver(Connection connection, PeerSocket socket, PeerLane lane, int blockBytes, int frameBytesMax)
     {
         _connection = connection;
         (_socket, _tls) = (socket.Raw, socket.Tls);
+        _lane = lane;
         _frameBytesMax = frameBytesMax;
         _blockBytes = blockBytes;
         _block = ByteBlocks.NewBlock(blockBytes);
         _operation.Completed += (_, _) => Received();
     }
+
+    private Memory<byte> Free => _large.IsEmpty ? _block.AsMemory(_to) : _large[_largeFilled..];
 
     /// <summary>Starts reading, or resumes after a suspension.</summary>
     public void Execute() => Run();
@@ -89,14 +93,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
             }
             try
             {
-                if (_large is not null)
-                {
-                    _operation.SetBuffer(_large, _largeFilled, _large.Length - _largeFilled);
-                }
-                else
-                {
-                    _operation.SetBuffer(_block, _to, _block.Length - _to);
-                }
+                _operation.SetBuffer(Free);
                 if (_socket.ReceiveAsync(_operation))
                 {
                     return;
@@ -117,8 +114,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
         {
             while (TryBeginRead())
             {
-                var free = _large?.AsMemory(_largeFilled) ?? _block.AsMemory(_to);
-                if (!Take(await tls.ReadAsync(free).ConfigureAwait(false), SocketError.Success))
+                if (!Take(await tls.ReadAsync(Free).ConfigureAwait(false), SocketError.Success))
                 {
                     return;
                 }
@@ -156,7 +152,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
             _connection.Close(error == SocketError.Success ? CloseReasons.EndOfStream : CloseReasons.Of(error));
             return false;
         }
-        if (_large is not null)
+        if (!_large.IsEmpty)
         {
             _largeFilled += bytes;
         }
@@ -170,7 +166,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
     /// <summary>Returns the next complete frame. If it is incomplete, makes room for the rest of it.</summary>
     public FrameDecoding TryCut(out FrameKind kind, out ReadOnlyMemory<byte> payload)
     {
-        if (_large is not null)
+        if (!_large.IsEmpty)
         {
             return TryCutLarge(out kind, out payload);
         }
@@ -196,7 +192,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
         {
             return FrameDecoding.Incomplete;
         }
-        (_large, _largeFilled) = (null, 0);
+        (_large, _largeFilled) = (default, 0);
         return FrameCodec.IsIntact(_largeHeader, payload.Span) ? FrameDecoding.Whole : FrameDecoding.Damaged;
     }
 
@@ -207,8 +203,8 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
         {
             input[..FrameCodec.HeaderBytes].CopyTo(_largeHeader);
             var begun = input[FrameCodec.HeaderBytes..];
-            _large = ByteBlocks.NewBlock(header.PayloadBytes);
-            begun.CopyTo(_large);
+            _large = ByteBlocks.ForFrame(_lane, header.PayloadBytes);
+            begun.CopyTo(_large.Span);
             (_largeFilled, _largeKind) = (begun.Length, header.Kind);
             _from = _to;
         }
@@ -216,7 +212,7 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
         // the frame does not fit, because a frame must lie in one block.
         var needed = Math.Max(
             Math.Max(_blockBytes / RestsPerBlock, FrameCodec.HeaderBytes),
-            isHeaderKnown && _large is null ? header.FrameBytes : 0);
+            isHeaderKnown && _large.IsEmpty ? header.FrameBytes : 0);
         if (_block.Length - _from < needed)
         {
             ReadOnlySpan<byte> begun = _block.AsSpan(_from, _to - _from);
@@ -234,6 +230,6 @@ internal sealed class Receiver : IThreadPoolWorkItem, IDisposable
             _hasDiscardBlock = true;
             _block = ByteBlocks.NewBlock(_blockBytes);
         }
-        (_from, _to, _large) = (0, 0, null);
+        (_from, _to, _large) = (0, 0, default);
     }
 }

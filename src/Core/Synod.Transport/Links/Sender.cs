@@ -36,6 +36,9 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
 
     private byte[] _filling = new byte[BufferBytesInitial];
     private byte[] _sending = new byte[BufferBytesInitial];
+
+    /// <summary>A buffer that was too long to keep. It is used again until a full collection frees it.</summary>
+    private WeakReference<byte[]>? _spare;
     private int _filled;
     private int _sendingFrom;
     private int _sendingTo;
@@ -56,7 +59,7 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
     /// Queues a copy of the frame. Returns false if the queue is full. An empty queue accepts a frame of any size,
     /// because a frame larger than the limit of the queue could otherwise never be sent.
     /// </summary>
-    public bool TryQueue(ReadOnlySpan<byte> frame, bool mayWait)
+    public bool TryQueue(FrameParts frame, bool mayWait)
     {
         lock (_gate)
         {
@@ -100,7 +103,7 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
     {
         lock (_gate)
         {
-            Append(last, payload);
+            Append(last, new FrameParts([], payload));
             _isFinishing = true;
             if (_isSending)
             {
@@ -116,14 +119,36 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
 
     public void Dispose() => _operation.Dispose();
 
-    private void Append(FrameKind kind, ReadOnlySpan<byte> payload)
+    private void Append(FrameKind kind, FrameParts payload)
     {
         var needed = _filled + FrameCodec.HeaderBytes + payload.Length;
         if (needed > _filling.Length)
         {
-            Array.Resize(ref _filling, (int)Math.Min(Array.MaxLength, Math.Max(needed, 2L * _filling.Length)));
+            Grow(needed);
         }
         _filled += FrameCodec.Write(_filling.AsSpan(_filled), kind, payload);
+    }
+
+    private void Grow(int needed)
+    {
+        if (_spare is null || !_spare.TryGetTarget(out var larger) || larger.Length < needed)
+        {
+            larger = GC.AllocateUninitializedArray<byte>(
+                (int)Math.Min(Array.MaxLength, Math.Max(needed, 2L * _filling.Length)));
+        }
+        _spare = null;
+        _filling.AsSpan(0, _filled).CopyTo(larger);
+        _filling = larger;
+    }
+
+    private byte[] Shrink(byte[] empty)
+    {
+        if (empty.Length <= BufferBytesKept)
+        {
+            return empty;
+        }
+        _spare = new WeakReference<byte[]>(empty);
+        return new byte[BufferBytesInitial];
     }
 
     /// <summary>
@@ -243,8 +268,8 @@ internal sealed class Sender : IThreadPoolWorkItem, IDisposable
                 return true;
             }
             (_sendingFrom, _sendingTo) = (0, 0);
-            _sending = _sending.Length > BufferBytesKept ? new byte[BufferBytesInitial] : _sending;
-            _filling = _filling.Length > BufferBytesKept ? new byte[BufferBytesInitial] : _filling;
+            _sending = Shrink(_sending);
+            _filling = Shrink(_filling);
             _isSending = false;
             if (_isFinishing)
             {

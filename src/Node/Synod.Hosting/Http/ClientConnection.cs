@@ -82,6 +82,17 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
         (_transport, IsOnDemand) = (new OnDemandTransport(Polled ?? _stream), true);
     }
 
+    /// <summary>
+    /// The same for Kestrel's HTTP, with long bodies. Kestrel's own transport moves 4 KiB with each system call, and
+    /// passes them to another thread.
+    /// </summary>
+    public void UseOnDemandTransportForHttp()
+    {
+        Paxos.Check.That(!HasTransport);
+        _transport = new OnDemandTransport(new AbortingStream(Socket, Abort));
+        IsOnDemand = true;
+    }
+
     /// <summary>Waits for bytes, and copies them without removing them from the socket.</summary>
     /// <returns>Their number; 0 at the end of the connection, and after a cancellation.</returns>
     public async Task<int> PeekAsync(Memory<byte> into, CancellationToken cancellationToken)

@@ -138,7 +138,7 @@ internal sealed class HttpHost : IAsyncDisposable
             {
                 connection.Features.Set(api);
                 return PrefaceDetection.Middleware(next, next)(connection);
-            }), protocols: TlsMiddleware.Http1First)));
+            }), isOnDemand: true, protocols: TlsMiddleware.Http1First)));
     }
 
     /// <summary>Adds an API with a protocol and addresses of its own. The host disposes it.</summary>

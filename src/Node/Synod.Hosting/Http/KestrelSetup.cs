@@ -147,7 +147,15 @@ internal static class KestrelSetup
             {
                 listen.Use(next => connection =>
                 {
-                    ((ClientConnection)connection).UseOnDemandTransport(isTls ? null : poller);
+                    var client = (ClientConnection)connection;
+                    if (scheme == Uri.UriSchemeHttp)
+                    {
+                        client.UseOnDemandTransportForHttp();
+                    }
+                    else
+                    {
+                        client.UseOnDemandTransport(isTls ? null : poller);
+                    }
                     return next(connection);
                 });
             }

@@ -12,6 +12,7 @@ internal class ByteBudget
     private long _bytes;
     private int _wants;
     private TaskCompletionSource? _room;
+    private TaskCompletionSource? _shortage;
 
     /// <summary>Creates a budget with a constant limit.</summary>
     public ByteBudget(long bytesMax) => _bytesMax = () => bytesMax;
@@ -25,6 +26,9 @@ internal class ByteBudget
         ArgumentNullException.ThrowIfNull(share);
         (_bytesMax, share.Used) = (() => share.BytesMax, () => Bytes);
     }
+
+    /// <summary>Takes the bytes of slow clients while the budget is short; null if they stay in memory.</summary>
+    public SpillFile? Spill { get; init; }
 
     /// <summary>The limit.</summary>
     public long BytesMax => _bytesMax();
@@ -50,6 +54,7 @@ internal class ByteBudget
         {
             if (Interlocked.CompareExchange(ref _bytes, taken + bytes, taken) == taken)
             {
+                ReportShortage();
                 return true;
             }
         }
@@ -69,6 +74,7 @@ internal class ByteBudget
         {
             if (Interlocked.CompareExchange(ref _bytes, taken + bytes, taken) == taken)
             {
+                ReportShortage();
                 return true;
             }
         }
@@ -77,7 +83,12 @@ internal class ByteBudget
 
     /// <summary>Takes bytes even above the limit, because they are in use already.</summary>
     /// <returns>All bytes that are taken now.</returns>
-    public long Take(long bytes) => Interlocked.Add(ref _bytes, bytes);
+    public long Take(long bytes)
+    {
+        var taken = Interlocked.Add(ref _bytes, bytes);
+        ReportShortage();
+        return taken;
+    }
 
     /// <summary>Frees bytes.</summary>
     public virtual void Return(long bytes)
@@ -112,5 +123,24 @@ internal class ByteBudget
         var room = Interlocked.CompareExchange(ref _room, fresh, null) ?? fresh;
         // Bytes that were returned before the exchange have woken no waiter.
         return IsFull ? room.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
+    }
+
+    /// <summary>Waits for <see cref="IsShort"/>. A limit that falls is noticed only by the next take.</summary>
+    public Task WhenShort()
+    {
+        if (Volatile.Read(ref _shortage) is not { } shortage)
+        {
+            var fresh = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            shortage = Interlocked.CompareExchange(ref _shortage, fresh, null) ?? fresh;
+        }
+        return IsShort ? Task.CompletedTask : shortage.Task;
+    }
+
+    private void ReportShortage()
+    {
+        if (Volatile.Read(ref _shortage) is not null && IsShort)
+        {
+            Interlocked.Exchange(ref _shortage, null)?.SetResult();
+        }
     }
 }

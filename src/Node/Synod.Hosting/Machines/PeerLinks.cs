@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
+using Synod.Contracts.Frames;
 using Synod.Engine;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
@@ -135,6 +136,8 @@ internal sealed class PeerLinks(NodeSettings host, LinkSettings links, ILoggerFa
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
         RouteTo(to)?.TrySend(to, lane, frame) ?? false;
+
+    public bool TrySend(NodeId to, PeerLane lane, FrameParts frame) => RouteTo(to)?.TrySend(to, lane, frame) ?? false;
 
     public void Hold() => Array.ForEach(_transports, static transport => transport.Hold());
 

@@ -21,6 +21,9 @@ internal sealed class ClientContext(string api)
     /// <summary>The memory of the node. By default, every claim gets what it wants.</summary>
     public MemoryLedger Ledger { get; init; } = new();
 
+    /// <summary>For <see cref="ByteBudget.Spill"/>; null if the node has no disk.</summary>
+    public SpillFile? Spill { get; init; }
+
     /// <summary>Where the API counts its requests.</summary>
     public RequestMetrics Requests { get; } = new();
 

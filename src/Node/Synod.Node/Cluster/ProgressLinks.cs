@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
+using Synod.Contracts.Frames;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Node.Machines;
@@ -145,6 +146,8 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
     }
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => _links.TrySend(to, lane, frame);
+
+    public bool TrySend(NodeId to, PeerLane lane, FrameParts frame) => _links.TrySend(to, lane, frame);
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => _links.DelayOf(peer, lane);
 

@@ -27,13 +27,13 @@ internal readonly record struct Piece(
             : new Piece(offset, (int)frameBytes, (int)position, packet[HeaderBytes..]);
     }
 
-    public void Write(ByteWriter writer)
+    /// <summary>Writes what precedes the bytes.</summary>
+    public void WriteHeader(ByteWriter writer)
     {
         writer.Begin(PacketKind.Flow);
         writer.I64(Offset);
         writer.U32((uint)FrameBytes);
         writer.U32((uint)Position);
-        Bytes.Span.CopyTo(writer.Take(Bytes.Length));
     }
 }
 

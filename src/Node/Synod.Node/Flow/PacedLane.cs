@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
 using Synod.Engine.Proofs;
 using Synod.Paxos;
@@ -28,7 +29,7 @@ internal sealed class PacedLane
     private readonly SendWindow _window;
     private readonly LaneDelay _delay;
     private readonly LaneSpeed _speed = new();
-    private readonly FrameAssembly _assembly = new();
+    private readonly FrameAssembly _assembly;
     private readonly WaitingFrames _waiting = new();
     private readonly ByteWriter _packet = new(64);
     private bool _isUp;
@@ -45,6 +46,7 @@ internal sealed class PacedLane
         (_links, _peer, _lane, _bytesMax, _wake) = (links, peer, lane, bytesMax, wake);
         _window = new SendWindow(lane);
         _delay = new LaneDelay(_window);
+        _assembly = new FrameAssembly(lane);
     }
 
     /// <summary>Called for each frame that does not fit into the queue.</summary>
@@ -66,7 +68,7 @@ internal sealed class PacedLane
         _wake();
     }
 
-    public bool TrySend(Instant now, ReadOnlySpan<byte> frame)
+    public bool TrySend(Instant now, FrameParts frame)
     {
         long? mark;
         lock (_gate)
@@ -88,7 +90,7 @@ internal sealed class PacedLane
     }
 
     /// <returns>The frame that the piece completes, or null.</returns>
-    public byte[]? Take(Instant now, in Piece piece)
+    public ReadOnlyMemory<byte>? Take(Instant now, in Piece piece)
     {
         lock (_gate)
         {
@@ -165,7 +167,7 @@ internal sealed class PacedLane
         }
     }
 
-    private bool TryQueue(Instant now, ReadOnlySpan<byte> frame)
+    private bool TryQueue(Instant now, FrameParts frame)
     {
         if (!_waiting.IsEmpty && _waiting.Bytes + _window.Unconfirmed + frame.Length > _bytesMax)
         {
@@ -196,7 +198,7 @@ internal sealed class PacedLane
         var position = _waiting.Position;
         if (position == 0 && frame.Length <= _window.Room)
         {
-            if (!_links.TrySend(_peer, _lane, frame))
+            if (!_links.TrySend(_peer, _lane, frame.Span))
             {
                 return false;
             }
@@ -207,10 +209,10 @@ internal sealed class PacedLane
             }
             return true;
         }
-        var bytes = frame.AsMemory(position, Math.Min(frame.Length - position, _window.PieceBytes));
+        var bytes = frame.Slice(position, Math.Min(frame.Length - position, _window.PieceBytes));
         _packet.Clear();
-        new Piece(_window.Sent + bytes.Length, frame.Length, position, bytes).Write(_packet);
-        if (!_links.TrySend(_peer, _lane, _packet.Span))
+        new Piece(_window.Sent + bytes.Length, frame.Length, position, bytes).WriteHeader(_packet);
+        if (!_links.TrySend(_peer, _lane, new FrameParts(_packet.Span, bytes.Span)))
         {
             return false;
         }
@@ -223,7 +225,7 @@ internal sealed class PacedLane
     {
         var packet = s_mark ??= new ByteWriter(Piece.HeaderBytes);
         packet.Clear();
-        new Piece(offset).Write(packet);
+        new Piece(offset).WriteHeader(packet);
         _links.TrySend(_peer, _lane, packet.Span);
     }
 

@@ -1,4 +1,6 @@
 using Synod.Contracts;
+using Synod.Contracts.Frames;
+using Synod.Contracts.Memory;
 using Synod.Contracts.Messages;
 using Synod.Engine;
 using Synod.Engine.Proofs;
@@ -40,6 +42,9 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
     public LineSpeed SpeedFrom(NodeId peer, PeerLane lane) => Find(peer, lane)?.SpeedAt(machine.Now) ?? default;
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
+        TrySend(to, lane, new FrameParts([], frame));
+
+    public bool TrySend(NodeId to, PeerLane lane, FrameParts frame) =>
         Find(to, lane) is { } paced && frame.Length <= Limits.FrameBytesMax
             ? paced.TrySend(machine.Now, frame)
             : links.TrySend(to, lane, frame);
@@ -105,7 +110,7 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
     }
 
     /// <returns>The frame that the packet completes, or null.</returns>
-    private byte[]? Take(in PeerEvent e)
+    private ReadOnlyMemory<byte>? Take(in PeerEvent e)
     {
         if (e.Lane == PeerLane.Control && LaneReport.Read(e.Frame) is { } report)
         {
@@ -113,7 +118,9 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
         }
         else if (e.Lane != PeerLane.Control && Piece.Read(e.Frame, Limits.FrameBytesMax) is { } piece)
         {
-            return Find(e.From, e.Lane)?.Take(machine.Now, piece);
+            var whole = Find(e.From, e.Lane)?.Take(machine.Now, piece);
+            LentMemory.Release(e.Frame);
+            return whole;
         }
         else
         {

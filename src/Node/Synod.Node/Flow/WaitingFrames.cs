@@ -1,3 +1,5 @@
+using Synod.Contracts.Frames;
+using Synod.Contracts.Memory;
 using Synod.Paxos;
 
 namespace Synod.Node.Flow;
@@ -5,7 +7,7 @@ namespace Synod.Node.Flow;
 /// <summary>The frames that wait for the window of a lane. Only the first one can be sent in part.</summary>
 internal sealed class WaitingFrames
 {
-    private readonly Queue<(byte[] Frame, Instant QueuedAt)> _frames = new();
+    private readonly Queue<(ReadOnlyMemory<byte> Frame, Instant QueuedAt)> _frames = new();
 
     public bool IsEmpty => _frames.Count == 0;
 
@@ -15,11 +17,13 @@ internal sealed class WaitingFrames
     /// <summary>The bytes of the first frame that have been sent. Some are always left.</summary>
     public int Position { get; private set; }
 
-    public (byte[] Frame, Instant QueuedAt) First => _frames.Peek();
+    public (ReadOnlyMemory<byte> Frame, Instant QueuedAt) First => _frames.Peek();
 
-    public void Add(Instant now, ReadOnlySpan<byte> frame)
+    public void Add(Instant now, FrameParts frame)
     {
-        _frames.Enqueue((frame.ToArray(), now));
+        var copy = LentMemory.Rent(frame.Length);
+        frame.CopyTo(copy.Span);
+        _frames.Enqueue((copy, now));
         Bytes += frame.Length;
     }
 
@@ -30,7 +34,8 @@ internal sealed class WaitingFrames
         Check.That(Position <= First.Frame.Length);
         if (Position == First.Frame.Length)
         {
-            Bytes -= _frames.Dequeue().Frame.Length;
+            Bytes -= Position;
+            LentMemory.Release(_frames.Dequeue().Frame);
             Position = 0;
         }
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Synod.Contracts;
+using Synod.Contracts.Frames;
 using Synod.Node.Checkup;
 using Synod.Node.Machines;
 using Synod.Node.Proofs;
@@ -94,6 +95,8 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     }
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => links.TrySend(to, lane, frame);
+
+    public bool TrySend(NodeId to, PeerLane lane, FrameParts frame) => links.TrySend(to, lane, frame);
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => links.DelayOf(peer, lane);
 

@@ -1,26 +1,34 @@
 using Synod.Blobs.Ledger;
+using Synod.Contracts.Memory;
 using Synod.Paxos;
 
 namespace Synod.Blobs.Chunks;
 
 /// <summary>Stores chunks on a quorum, and finds them on other nodes. It runs on the actor.</summary>
+#pragma warning disable CA1001 // The semaphore has no handle.
 internal sealed class ChunkCopies(BlobNode node)
+#pragma warning restore CA1001
 {
     /// <summary>So many rounds that the ledger does not admit are repeated at once, and with a new timeout.</summary>
     private const int QuickRepetitionsMax = 3;
+
+    /// <summary>The most chunks that this node has read for copies, because too few members had them.</summary>
+    private const int SpreadMax = 3;
+
+    private readonly SemaphoreSlim _spreading = new(SpreadMax);
 
     /// <summary>
     /// Sends a chunk to all voters, or to its owners, and waits for a majority. Without content, existing copies are
     /// used.
     /// </summary>
     /// <returns>The number of the configuration whose quorum has the chunk.</returns>
-    public async Task<ulong> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content, Func<bool> isAbandoned)
+    public async Task<ulong> StoreAsync(ChunkPacket request, Func<bool> isAbandoned)
     {
         var deadline = node.Actor.Now + node.Options.TransferTimeout;
         for (var repetitions = 0; ;)
         {
             var voters = node.Members.Voters;
-            switch (await TryStoreAsync(voters, new ChunkPacket(ChunkMessage.Keep, id, content), isAbandoned))
+            switch (await TryStoreAsync(voters, request, isAbandoned))
             {
                 case ChunkStatus.Done:
                     return voters.Number;
@@ -29,9 +37,8 @@ internal sealed class ChunkCopies(BlobNode node)
                     break;
                 case ChunkStatus.NoSpace:
                     throw new BlobException(BlobFailure.NoSpace, "No quorum of nodes has free disk space.");
-                case ChunkStatus.Missing when content.IsEmpty && !isAbandoned():
-                    content = await node.ReadAsync(id);
-                    break;
+                case ChunkStatus.Missing when request.Content.IsEmpty && !isAbandoned():
+                    return await SpreadAsync(request.Id, isAbandoned);
                 case var _ when node.Actor.Now >= deadline || isAbandoned():
                     throw new BlobException(BlobFailure.Unavailable, "No quorum of nodes has stored the content.");
                 default:
@@ -71,6 +78,29 @@ internal sealed class ChunkCopies(BlobNode node)
             (_, var isLost) => isLost ? ChunkStatus.Missing : ChunkStatus.Failed,
         };
 
+    /// <summary>The last copies of a round are sent after its upload has released the content.</summary>
+    private static async Task HoldAsync(ReadOnlyMemory<byte> content, StoreRound round)
+    {
+        LentMemory.Hold(content);
+        await round.Ended;
+        LentMemory.Release(content);
+    }
+
+    private async Task<ulong> SpreadAsync(ChunkId id, Func<bool> isAbandoned)
+    {
+        await _spreading.WaitAsync();
+        try
+        {
+            return isAbandoned()
+                ? throw new BlobException(BlobFailure.Unavailable, "The upload has ended.")
+                : await StoreAsync(new ChunkPacket(ChunkMessage.Keep, id, await node.ReadAsync(id)), isAbandoned);
+        }
+        finally
+        {
+            _spreading.Release();
+        }
+    }
+
     private async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
         var status = await node.Local.KeepAsync(id, content);
@@ -88,6 +118,7 @@ internal sealed class ChunkCopies(BlobNode node)
             var round = layout is { Table: not null }
                 ? new PlacedCopies(node, layout, request, isAbandoned).Begin()
                 : AskVoters(voters, request, isAbandoned);
+            node.Actor.Start(() => HoldAsync(request.Content, round));
             var status = await round.Result;
             return status != ChunkStatus.Done || !node.Placement.MayBeOn
                 || await node.Admission.AdmitAsync(round, ledger, layout)

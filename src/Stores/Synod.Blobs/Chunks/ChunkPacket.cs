@@ -23,6 +23,9 @@ internal enum ChunkMessage : byte
     /// address and content, which replaces the address in the answer.
     /// </summary>
     Read = 6,
+
+    /// <summary>Like a Keep without content, but the receiver reads nothing. It begins with format 9.</summary>
+    Share = 7,
 }
 
 /// <summary>
@@ -62,13 +65,13 @@ internal readonly record struct ChunkPacket(
     public bool IsContentOf(ChunkPacket answer) =>
         Message == ChunkMessage.Read ? ChecksumOf(answer.Content) == answer.Id : ChunkId.Of(answer.Content.Span) == Id;
 
-    public void Write(ByteWriter writer)
+    /// <summary>Writes what precedes the content.</summary>
+    public void WriteHeader(ByteWriter writer)
     {
         writer.U8((byte)Message);
         writer.U8((byte)Status);
         writer.U64(Ticket);
         Id.ToBytes().CopyTo(writer.Take(ChunkId.Bytes));
-        Content.Span.CopyTo(writer.Take(Content.Length));
     }
 
     private ChunkId ChecksumOf(ReadOnlyMemory<byte> content) =>

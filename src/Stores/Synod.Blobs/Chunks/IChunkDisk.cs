@@ -22,16 +22,16 @@ internal enum ChunkStatus : byte
 /// </summary>
 internal interface IChunkDisk
 {
-    /// <summary>Reads a chunk; null if it is missing or damaged.</summary>
+    /// <summary>Reads a chunk; null if it is missing or damaged. The caller may release the memory.</summary>
     Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id);
-
-    /// <summary>Reads a chunk. The result may lie in the buffer, if that is long enough.</summary>
-    Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id, Memory<byte> buffer) => ReadAsync(id);
 
     /// <summary>
     /// Makes sure that an intact copy is durable. With empty content it only confirms an existing copy.
     /// </summary>
     Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content);
+
+    /// <summary>Makes sure that an existing copy is durable. It need not look for damage.</summary>
+    Task<ChunkStatus> FindAsync(ChunkId id) => KeepAsync(id, default);
 
     /// <summary>Deletes a chunk.</summary>
     Task<ChunkStatus> DeleteAsync(ChunkId id);

@@ -23,6 +23,12 @@ internal sealed class LocalChunks(IChunkDisk disk)
         return disk.KeepAsync(id, content);
     }
 
+    public Task<ChunkStatus> ShareAsync(ChunkId id)
+    {
+        Mark(id);
+        return disk.FindAsync(id);
+    }
+
     public async Task<bool> DeleteIfUnmarkedAsync(ChunkId id) =>
         _unreferenced.Remove(id) && await disk.DeleteAsync(id) == ChunkStatus.Done;
 }

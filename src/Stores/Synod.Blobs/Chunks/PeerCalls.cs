@@ -1,6 +1,8 @@
 using Synod.Blobs.Maintenance;
 using Synod.Blobs.Placement;
 using Synod.Contracts;
+using Synod.Contracts.Frames;
+using Synod.Contracts.Memory;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 
@@ -116,9 +118,9 @@ internal sealed class PeerCalls(BlobNode node)
         }
     }
 
-    /// <summary>A request without content can read a whole chunk.</summary>
+    /// <summary>Any other request without content can read a whole chunk.</summary>
     private static int WeightOf(ChunkPacket request) =>
-        request.Content.Length is > 0 and <= ShortBytesMax ? 1 : ShortPerLong;
+        request.Message == ChunkMessage.Share || request.Content.Length is > 0 and <= ShortBytesMax ? 1 : ShortPerLong;
 
     /// <summary>A fetch is probably as long as the last one. Three short ones would leave a long link idle.</summary>
     private int WeightInWindow(ChunkPacket request) =>
@@ -169,12 +171,13 @@ internal sealed class PeerCalls(BlobNode node)
     {
         if (to == node.Environment.Self)
         {
+            LentMemory.Hold(packet.Content); // The disk can need it for longer than the caller waits.
             node.Actor.Post(_ => Take(to, packet), null);
             return true;
         }
         _packet.Clear();
-        packet.Write(_packet);
-        return node.Environment.Peers.TrySend(to, PeerLane.Bulk, _packet.Span);
+        packet.WriteHeader(_packet);
+        return node.Environment.Peers.TrySend(to, PeerLane.Bulk, new FrameParts(_packet.Span, packet.Content.Span));
     }
 
     private void Take(PeerEvent e)
@@ -225,9 +228,11 @@ internal sealed class PeerCalls(BlobNode node)
     private async Task ServeAsync(NodeId from, ChunkPacket request)
     {
         var answer = request with { Message = ChunkMessage.Answer, Content = default, Status = ChunkStatus.Missing };
-        if (request.Message == ChunkMessage.Keep)
+        if (request.Message is ChunkMessage.Keep or ChunkMessage.Share)
         {
-            var status = node.Placement.IsClosed ? default : await node.Local.KeepAsync(request.Id, request.Content);
+            var status = node.Placement.IsClosed ? default
+                : request.Message == ChunkMessage.Share ? await node.Local.ShareAsync(request.Id)
+                : await node.Local.KeepAsync(request.Id, request.Content);
             answer = answer with { Status = node.Placement.IsClosed ? ChunkStatus.Failed : status };
         }
         else if (request.Message == ChunkMessage.FindUpload)
@@ -248,6 +253,8 @@ internal sealed class PeerCalls(BlobNode node)
         _served.Remove((from, request.Ticket));
         _servedWeight -= WeightOf(request);
         Send(from, answer);
+        LentMemory.Release(request.Content);
+        LentMemory.Release(answer.Content);
     }
 
     private sealed class Call(ChunkPacket request, Func<bool> hasEnded)

@@ -1,3 +1,4 @@
+using Synod.Contracts.Memory;
 using Synod.Paxos;
 
 namespace Synod.Blobs.Chunks;
@@ -7,6 +8,8 @@ namespace Synod.Blobs.Chunks;
 /// <param name="hasEnded">Whether the upload is disposed. Any thread calls it.</param>
 internal sealed class UploadCopies(BlobNode node, Func<bool> hasEnded)
 {
+    private const int SharesInFlightMax = 24;
+
     /// <summary>Each task returns the configuration whose quorum has its chunk.</summary>
     private readonly Queue<Task<ulong>> _storing = new();
     private ulong _oldestConfiguration = ulong.MaxValue;
@@ -22,16 +25,28 @@ internal sealed class UploadCopies(BlobNode node, Func<bool> hasEnded)
     }
 
     /// <summary>Begins to store a chunk, when few enough others are on their way.</summary>
-    public async Task StoreAsync(ChunkId id, ReadOnlyMemory<byte> content)
+    /// <returns>A task that ends when the chunk has its quorum, or has failed.</returns>
+    public Task<Task> StoreAsync(ChunkId id, ReadOnlyMemory<byte> content) =>
+        BeginAsync(new ChunkPacket(ChunkMessage.Keep, id, content), BlobUpload.ChunksInFlightMax);
+
+    /// <summary>Does the same for the chunks of another blob. That blob's own checks find any damage.</summary>
+    public async Task ShareAsync(IReadOnlyList<ChunkId> chunks)
     {
-        await WaitAsync(remaining: BlobUpload.ChunksInFlightMax - 1);
-        _storing.Enqueue(node.Actor.RunAsync(() => node.Copies.StoreAsync(id, content, hasEnded)));
+        if (!node.Environment.IsGateOpen())
+        {
+            await ConfirmAsync(chunks);
+            return;
+        }
+        foreach (var id in chunks.Distinct())
+        {
+            await BeginAsync(new ChunkPacket(ChunkMessage.Share, id), SharesInFlightMax);
+        }
     }
 
-    /// <summary>Does the same for chunks that the cluster should already have.</summary>
+    /// <summary>Lets the members verify the chunks that they should already have.</summary>
     public async Task ConfirmAsync(IReadOnlyList<ChunkId> chunks)
     {
-        foreach (var id in chunks)
+        foreach (var id in chunks.Distinct())
         {
             await StoreAsync(id, default);
         }
@@ -46,6 +61,20 @@ internal sealed class UploadCopies(BlobNode node, Func<bool> hasEnded)
     }
 
     public Task WaitForAllAsync() => WaitAsync(remaining: 0);
+
+    private async Task<Task> BeginAsync(ChunkPacket request, int inFlightMax)
+    {
+        await WaitAsync(remaining: inFlightMax - 1);
+        LentMemory.Hold(request.Content);
+        var storing = node.Actor.RunAsync(async () =>
+        {
+            var configuration = await node.Copies.StoreAsync(request, hasEnded);
+            LentMemory.Release(request.Content);
+            return configuration;
+        });
+        _storing.Enqueue(storing);
+        return storing;
+    }
 
     private async Task WaitAsync(int remaining)
     {

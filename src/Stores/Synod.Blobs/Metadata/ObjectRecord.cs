@@ -54,19 +54,20 @@ internal sealed record ObjectRecord
         this with { Running = [.. Running.Where(u => u.Node != self || runsHere(u.Blob)), new(blob, self, 0)] };
 
     /// <summary>
-    /// Ends an upload with a change. Nothing changes if its chunks are on quorums of outdated members.
+    /// Ends the blobs of an upload with a change. Nothing changes if its chunks are on quorums of outdated members.
     /// </summary>
-    internal ObjectRecord Commit(ulong blob, ulong configuration, Func<ObjectRecord, ObjectRecord> change)
+    internal ObjectRecord Commit(
+        IReadOnlyList<ulong> blobs, ulong configuration, Func<ObjectRecord, ObjectRecord> change)
     {
-        if (!IsRunning(blob))
+        if (!blobs.All(IsRunning))
         {
             // Its chunks may be collected already.
             throw new BlobException(
                 BlobFailure.Unavailable, "The bucket of the upload was removed, or its node was removed or cut off.");
         }
-        return Running.Any(upload => upload.Blob == blob && upload.ConfigurationMin > configuration)
+        return Running.Any(upload => upload.ConfigurationMin > configuration && blobs.Contains(upload.Blob))
             ? this
-            : change(WithoutUpload(blob));
+            : change(this with { Running = [.. Running.Where(upload => !blobs.Contains(upload.Blob))] });
     }
 
     internal ObjectRecord WithoutUpload(ulong blob) =>

@@ -298,7 +298,8 @@ public sealed class PacedLaneTests
     public void A_piece_outside_its_frame_or_the_limit_is_malformed(int frameBytes, int position, int bytes)
     {
         var packet = new ByteWriter();
-        new Piece(1000, frameBytes, position, new byte[bytes]).Write(packet);
+        new Piece(1000, frameBytes, position).WriteHeader(packet);
+        packet.Take(bytes);
         Assert.Null(Piece.Read(packet.Memory, frameBytesMax: 100));
         Assert.Null(Piece.Read(packet.Memory[..(Piece.HeaderBytes - 1)], int.MaxValue));
     }

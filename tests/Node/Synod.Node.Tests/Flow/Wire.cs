@@ -86,7 +86,7 @@ internal sealed class Wire
 
         public LinkDelay DataDelay => this[PeerLane.Data].DelayAt(_wire.Now);
 
-        public bool Send(PeerLane lane, byte[] frame) => this[lane].TrySend(_wire.Now, frame);
+        public bool Send(PeerLane lane, byte[] frame) => this[lane].TrySend(_wire.Now, new([], frame));
 
         public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame)
         {
@@ -119,7 +119,7 @@ internal sealed class Wire
             }
             else if (this[lane].Take(_wire.Now, Piece.Read(packet, int.MaxValue)!.Value) is { } frame)
             {
-                Frames.Add((lane, frame));
+                Frames.Add((lane, frame.ToArray()));
             }
         }
     }

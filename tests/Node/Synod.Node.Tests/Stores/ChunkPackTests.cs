@@ -101,6 +101,30 @@ public sealed class ChunkPackTests : IDisposable
         await AssertStoredAsync(chunks);
     }
 
+    /// <summary>The first read bypasses the page cache, and the second one uses it.</summary>
+    [Theory]
+    [InlineData(ChunkPack.ChunkBytesMax + 1)]
+    [InlineData((1 << 20) - sizeof(uint))]
+    [InlineData(ChunkId.ContentBytesMax)]
+    [Checklist("11")]
+    public async Task A_long_chunk_has_an_exact_file_whose_damage_each_read_finds(int length)
+    {
+        var chunk = NewChunks(1, length)[0];
+        var path = Path.Combine(_directory.FullName, $"{IdOf(chunk).Low % 64:x2}", IdOf(chunk).ToString());
+        Assert.Equal(ChunkStatus.Missing, await _disk.FindAsync(IdOf(chunk)));
+        Assert.Equal(ChunkStatus.Done, await _disk.KeepAsync(IdOf(chunk), chunk));
+        Assert.Equal(ChunkStatus.Done, await _disk.FindAsync(IdOf(chunk)));
+        var stored = await File.ReadAllBytesAsync(path);
+        Assert.Equal(length + sizeof(uint), stored.Length);
+        await AssertStoredAsync([chunk, chunk]);
+
+        stored[length / 2] ^= 1;
+        await File.WriteAllBytesAsync(path, stored);
+        Reopen();
+        Assert.Null(await _disk.ReadAsync(IdOf(chunk)));
+        Assert.Null(await _disk.ReadAsync(IdOf(chunk)));
+    }
+
     [Fact]
     public async Task A_directory_that_cannot_be_listed_does_not_count_as_empty()
     {
@@ -174,7 +198,7 @@ public sealed class ChunkPackTests : IDisposable
             packs.Load();
             return chunks.Count(chunk =>
             {
-                var read = packs.Read(IdOf(chunk), default);
+                var read = packs.Read(IdOf(chunk));
                 Assert.Equal(chunk, read?.ToArray() ?? chunk);
                 return read is not null;
             });

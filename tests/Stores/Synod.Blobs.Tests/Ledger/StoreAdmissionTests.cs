@@ -128,7 +128,7 @@ public sealed class StoreAdmissionTests
         Task<ulong> storing = null!;
         _cluster.Run(Uploader, _ =>
         {
-            storing = node.Copies.StoreAsync(ChunkId.Of(Content), Content, static () => false);
+            storing = node.Copies.StoreAsync(new(ChunkMessage.Keep, ChunkId.Of(Content), Content), static () => false);
             return Task.CompletedTask;
         });
         return storing;

@@ -45,7 +45,7 @@ internal sealed class ProcessFiles(NodeDisk disk, SimulatedProcess process) : IF
 
     public IOpenFile? TryOpen(string path) => EntryAt(path) is FileImage file ? new OpenFile(file, disk) : null;
 
-    public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+    public void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> parts, bool bypassesCache = false)
     {
         var content = new ByteWriter();
         foreach (var part in parts)

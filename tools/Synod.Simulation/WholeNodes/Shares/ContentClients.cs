@@ -113,7 +113,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
         record.With(new ObjectVersion(ObjectVersion.NullId, DateTimeOffset.UnixEpoch)
         {
             ETag = "tag",
-            Extents = [new(upload.Blob, 1)],
+            Extents = [.. upload.Blobs.Select(static blob => new Extent(blob, 1))],
         });
 
     private ChunkId IdOf(ulong number) =>
@@ -199,7 +199,7 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
     {
         using var upload = node.NewUpload(KeyOf(key));
         var chunks = _objects[source]!;
-        await upload.ShareAsync([.. chunks.Select(IdOf)]);
+        await upload.SharePartsAsync([.. chunks.Select(IdOf).Chunk(2).DefaultIfEmpty([])]);
         await ChangeAsync(key, chunks, () => upload.CommitAsync(record => WithBlob(record, upload)));
     }
 
@@ -213,7 +213,8 @@ internal sealed class ContentClients(NodeWorld world, CopyJudge judge, List<Node
         List<ChunkId> found = [];
         if ((await node.Catalog.ReadAsync(KeyOf(key))).Current is { } version)
         {
-            foreach (var id in await node.ChunksOfAsync(KeyOf(key), version.Extents[0].Blob))
+            var lists = await Task.WhenAll(version.Extents.Select(part => node.ChunksOfAsync(KeyOf(key), part.Blob)));
+            foreach (var id in lists.SelectMany(static list => list))
             {
                 found.Add(ChunkId.Of((await node.ReadAsync(id)).Span));
             }

@@ -177,12 +177,10 @@ internal sealed class CopyJudge(NodeWorld world, Func<MemberList?> list)
     {
         public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => files.ReadAsync(id);
 
-        public async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
-        {
-            var status = await files.KeepAsync(id, content);
-            judge.Written += status == ChunkStatus.Done && stored.Add(id) ? 1 : 0;
-            return status;
-        }
+        public async Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content) =>
+            Note(id, await files.KeepAsync(id, content));
+
+        public async Task<ChunkStatus> FindAsync(ChunkId id) => Note(id, await files.FindAsync(id));
 
         public Task<ChunkStatus> DeleteAsync(ChunkId id)
         {
@@ -197,6 +195,12 @@ internal sealed class CopyJudge(NodeWorld world, Func<MemberList?> list)
             var chunks = await files.ListAsync();
             stored.UnionWith(chunks);
             return chunks;
+        }
+
+        private ChunkStatus Note(ChunkId id, ChunkStatus status)
+        {
+            judge.Written += status == ChunkStatus.Done && stored.Add(id) ? 1 : 0;
+            return status;
         }
     }
 }

@@ -10,6 +10,8 @@ internal sealed class SlowChunkDisk(NodeMachine machine, IChunkDisk files, IRead
 
     public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content) => files.KeepAsync(id, content);
 
+    public Task<ChunkStatus> FindAsync(ChunkId id) => files.FindAsync(id);
+
     public Task<ChunkStatus> DeleteAsync(ChunkId id) => files.DeleteAsync(id);
 
     public async Task<IReadOnlyList<ChunkId>> ListAsync()

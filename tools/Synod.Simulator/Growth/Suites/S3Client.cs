@@ -31,8 +31,8 @@ internal sealed class S3Client(MeteredCluster cluster)
         Array.ForEach(headers, header => http.Request.Headers[header.Name] = header.Value);
         http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = target;
         using var call = new S3Call(
-            http, cluster.Entry.Find(StoreName.Objects)!.Blobs!, Unlimited, Unlimited, new(long.MaxValue), new(),
-            cluster.Time, NullLogger.Instance);
+            http, cluster.Entry.Find(StoreName.Objects)!.Blobs!, new(), Unlimited, new(), cluster.Time,
+            NullLogger.Instance);
         call.Rights = AccessState.Initial.RightsOf(Caller.Anonymous);
         await Router.RunAsync(call);
         return (Encoding.UTF8.GetString(answer.ToArray()), http.Response.Headers);

@@ -193,6 +193,7 @@ internal sealed class BlobHost : IHostedStore, IStoreShortage
             Warn = _logger.RepairIncomplete,
             MetadataFill = () => registers.Bytes / (registers.BytesMaxOfCluster * UploadsPart),
             IsDiskFull = () => !_chunks.HasRoom,
+            IsGateOpen = () => _context.Board.Gate.IsOpen,
             WasListingComplete = () => _chunks.WasListingComplete,
             CatchUpMetadata = CatchUpMetadataAsync,
             FreeDeletedSpace = _chunks.FreeDeletedSpaceAsync,

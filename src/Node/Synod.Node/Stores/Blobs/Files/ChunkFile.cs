@@ -15,10 +15,11 @@ internal static class ChunkFile
         Crc32C.Of(content.Span, Crc32C.Of(id.ToBytes()));
 
     /// <summary>Creates or replaces a file in one step. The caller must sync the directory.</summary>
-    public static void Create(IFileSystem files, string path, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+    public static void Create(
+        IFileSystem files, string path, IReadOnlyList<ReadOnlyMemory<byte>> parts, bool bypassesCache = false)
     {
         var unfinished = Path.Combine(Path.GetDirectoryName(path)!, Unfinished);
-        files.Write(unfinished, parts);
+        files.Write(unfinished, parts, bypassesCache);
         files.Move(unfinished, path);
     }
 

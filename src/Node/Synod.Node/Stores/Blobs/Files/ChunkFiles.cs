@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using Synod.Blobs.Chunks;
 using Synod.Blobs.Placement;
+using Synod.Contracts.Memory;
 using Synod.Node.Machines;
 using Synod.Storage.Disks;
 
@@ -26,9 +27,13 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     private readonly PackWriter? _packWriter;
     private readonly long? _bytesMax;
     private readonly List<DirectoryProbe> _probes;
+    private readonly RecentReads _reads = new();
 
     /// <summary>The directory of the packs is the last one.</summary>
     private readonly ChunkUsage _usage = new(Directories + 1);
+
+    /// <summary>For each directory. A killed process may have renamed without a sync, so it begins false.</summary>
+    private readonly bool[] _areNamesDurable = new bool[Directories];
 
     /// <param name="machine">Has the files and the threads.</param>
     /// <param name="root">The directory.</param>
@@ -57,8 +62,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             _workers.Add(new FileWorker(machine, failed));
             _workers[i].TryAdd(_packs.Load);
         }
-        var singles = new SingleChunks(
-            id => _packs.Contains(id) || _files.FileExists(PathOf(id)), KeepSingle, HasRoomFor);
+        var singles = new SingleChunks(Exists, KeepSingle, HasRoomFor);
         _packWriter = writesPacks ? new PackWriter(machine, _packs, singles, log, failed) : null;
         if (bytesMax is not null)
         {
@@ -97,10 +101,7 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             _bytesMax - used ?? long.MaxValue)));
     }
 
-    public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => ReadAsync(id, default);
-
-    public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id, Memory<byte> buffer) =>
-        RunAsync(NumberOf(id), () => Read(id, buffer));
+    public Task<ReadOnlyMemory<byte>?> ReadAsync(ChunkId id) => RunAsync(NumberOf(id), () => Read(id));
 
     public Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content)
     {
@@ -123,6 +124,12 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
             end.SetResult(status);
         }
     }
+
+    public Task<ChunkStatus> FindAsync(ChunkId id) => RunAsync(NumberOf(id), () =>
+    {
+        SyncNames(NumberOf(id));
+        return Exists(id) ? ChunkStatus.Done : ChunkStatus.Missing;
+    });
 
     public Task<ChunkStatus> DeleteAsync(ChunkId id)
     {
@@ -211,6 +218,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         ];
     }
 
+    /// <summary>The page cache costs more than the disk for such a chunk, unless it is read several times.</summary>
+    private static bool IsLong(long bytes) => bytes > ChunkPack.ChunkBytesMax;
+
     private static int NumberOf(ChunkId id) => (int)(id.Low % Directories);
 
     private static byte[] ChecksumOf(ChunkId id, ReadOnlyMemory<byte> content)
@@ -227,21 +237,36 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     private void KeepSingle(ChunkId id, ReadOnlyMemory<byte> content, Action<ChunkStatus> done) =>
         Run(NumberOf(id), done, () =>
         {
-            var status = Read(id, default) is not null ? ChunkStatus.Done
-                : content.IsEmpty ? ChunkStatus.Missing
-                : Write(id, content);
-            // An existing file needs this too: a killed process may have renamed it without a sync.
-            _files.SyncDirectory(DirectoryOf(NumberOf(id)));
+            var status = IsIntact(id) ? ChunkStatus.Done : content.IsEmpty ? ChunkStatus.Missing : Write(id, content);
+            SyncNames(NumberOf(id));
             return status;
         });
+
+    private void SyncNames(int directory)
+    {
+        if (!_areNamesDurable[directory])
+        {
+            _files.SyncDirectory(DirectoryOf(directory));
+            _areNamesDurable[directory] = true;
+        }
+    }
+
+    private bool Exists(ChunkId id) => _packs.Contains(id) || _files.FileExists(PathOf(id));
+
+    private bool IsIntact(ChunkId id)
+    {
+        var content = Read(id);
+        LentMemory.Release(content.GetValueOrDefault());
+        return content is not null;
+    }
 
     /// <summary>
     /// An unreadable copy counts as missing, so that a good one can replace it. That one has its own file.
     /// </summary>
-    private ReadOnlyMemory<byte>? Read(ChunkId id, Memory<byte> buffer) =>
-        ChunkFile.Guarded(_log, () => ReadSingle(id, buffer)) ?? ChunkFile.Guarded(_log, () => _packs.Read(id, buffer));
+    private ReadOnlyMemory<byte>? Read(ChunkId id) =>
+        ChunkFile.Guarded(_log, () => ReadSingle(id)) ?? ChunkFile.Guarded(_log, () => _packs.Read(id));
 
-    private ReadOnlyMemory<byte>? ReadSingle(ChunkId id, Memory<byte> buffer)
+    private ReadOnlyMemory<byte>? ReadSingle(ChunkId id)
     {
         var path = PathOf(id);
         using var file = _files.FileExists(path) ? _files.TryOpen(path) : null;
@@ -251,11 +276,10 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         }
         if (file.Length - sizeof(uint) is var bytes and > 0 and <= ChunkId.ContentBytesMax)
         {
-            var (length, checksum) = ((int)bytes, new byte[sizeof(uint)]);
-            var content = length <= buffer.Length ? buffer[..length] : GC.AllocateUninitializedArray<byte>(length);
-            file.Read(0, content.Span);
-            file.Read(length, checksum);
-            if (checksum.AsSpan().SequenceEqual(ChecksumOf(id, content)))
+            var whole = file.ReadStart(
+                (int)bytes + sizeof(uint), bypassesCache: IsLong(bytes) && _reads.NoteFirst(id));
+            var content = whole[..^sizeof(uint)];
+            if (whole.Span.EndsWith(ChecksumOf(id, content)))
             {
                 return content;
             }
@@ -274,7 +298,8 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
         {
             return ChunkStatus.NoSpace;
         }
-        ChunkFile.Create(_files, PathOf(id), [content, ChecksumOf(id, content)]);
+        _areNamesDurable[NumberOf(id)] = false;
+        ChunkFile.Create(_files, PathOf(id), [content, ChecksumOf(id, content)], bypassesCache: IsLong(content.Length));
         _usage.Add(NumberOf(id), content.Length + sizeof(uint));
         return ChunkStatus.Done;
     }

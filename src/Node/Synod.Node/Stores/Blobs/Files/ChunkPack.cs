@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Synod.Blobs.Chunks;
+using Synod.Contracts.Memory;
 using Synod.Storage.Disks;
 
 namespace Synod.Node.Stores.Blobs.Files;
@@ -79,10 +80,9 @@ internal sealed record ChunkPack(ulong Number, int Count)
 
     public readonly record struct Entry(ChunkId Id, int Offset, int Length, uint Checksum)
     {
-        /// <summary>The content lies in the buffer, if that is long enough.</summary>
-        public PackedChunk Read(IOpenFile file, Memory<byte> buffer)
+        public PackedChunk Read(IOpenFile file)
         {
-            var content = Length <= buffer.Length ? buffer[..Length] : GC.AllocateUninitializedArray<byte>(Length);
+            var content = LentMemory.Rent(Length);
             file.Read(Offset, content.Span);
             return new PackedChunk(Id, content, Checksum);
         }

@@ -88,14 +88,14 @@ internal sealed class ChunkPacks
         }
     }
 
-    /// <summary>Returns null if no pack has an intact copy. The result may lie in the buffer.</summary>
-    public ReadOnlyMemory<byte>? Read(ChunkId id, Memory<byte> buffer)
+    /// <summary>Returns null if no pack has an intact copy.</summary>
+    public ReadOnlyMemory<byte>? Read(ChunkId id)
     {
         while (PackOf(id) is { } pack)
         {
             using var file = TryOpen(pack);
             if (file is not null && pack.ReadTable(file).Find(entry => entry.Id == id) is { Length: > 0 } found
-                && found.Read(file, buffer) is var chunk && chunk.Checksum == ChunkFile.ChecksumOf(id, chunk.Content))
+                && found.Read(file) is var chunk && chunk.Checksum == ChunkFile.ChecksumOf(id, chunk.Content))
             {
                 return chunk.Content;
             }
@@ -146,7 +146,7 @@ internal sealed class ChunkPacks
         {
             length = file?.Length ?? 0;
             kept = file is null ? [] : [.. old.ReadTable(file)
-                .Where(entry => PackOf(entry.Id) == old).Select(entry => entry.Read(file, default))];
+                .Where(entry => PackOf(entry.Id) == old).Select(entry => entry.Read(file))];
         }
         if (kept.Count > 0)
         {
