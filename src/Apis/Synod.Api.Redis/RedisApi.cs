@@ -53,7 +53,10 @@ internal sealed class RedisApi : IConnectionApi
         _options = options;
         _clients = options.Clients ?? new("redis") { Authenticator = options.Authenticator };
         _requests = new ByteBudget(_clients.Claim("requests", options.ReceivedBytesMax, ShareBytesMin));
-        _answers = new ByteBudget(_clients.Claim("answers", options.AnswersBytesMax, ShareBytesMin));
+        _answers = new ByteBudget(_clients.Claim("answers", options.AnswersBytesMax, ShareBytesMin))
+        {
+            Spill = _clients.Spill,
+        };
         _time = time ?? TimeProvider.System;
         var log = loggers.CreateLogger("Synod.Api.Redis");
         _troubles = new ClientLog("Redis", log);

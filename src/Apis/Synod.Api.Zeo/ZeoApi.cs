@@ -34,7 +34,8 @@ internal sealed class ZeoApi : IConnectionApi
         HostedNode node, IReadOnlyList<ZeoDatabase> databases, IReadOnlyList<string> listenUrls, ILoggerFactory loggers)
         : this((node ?? throw new ArgumentNullException(nameof(node))).Groups, databases, loggers) =>
         (ListenUrls, Clients, _members, Memory, RefusesLongWrites) = (
-            listenUrls, node.ContextOf("zeo"), node.Node.Node.Membership, new(node.Memory.MemoryBytes, node.Ledger),
+            listenUrls, node.ContextOf("zeo"), node.Node.Node.Membership,
+            new(node.Memory.MemoryBytes, node.Ledger, node.Spill),
             node.Options.RefusesLongWrites);
 
     /// <summary>Creates an API that does not listen. Connections are given to <see cref="ServeAsync"/>.</summary>

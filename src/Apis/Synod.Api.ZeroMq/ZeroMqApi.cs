@@ -144,7 +144,7 @@ internal sealed class ZeroMqApi : IConnectionApi
     }
 
     private MessageBudget Claim(string purpose, long wantedBytes) =>
-        new(_clients.Claim(purpose, wantedBytes, 2L * _options.RequestBytesMax));
+        new(_clients.Claim(purpose, wantedBytes, 2L * _options.RequestBytesMax)) { Spill = _clients.Spill };
 
     private async Task ServeAsync(ConnectionContext connection, ClientChannel channel)
     {

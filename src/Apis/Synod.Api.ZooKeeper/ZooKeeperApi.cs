@@ -33,7 +33,10 @@ internal sealed class ZooKeeperApi : IConnectionApi
         (Node, Store, ListenUrls, Clients) = (node, store, listenUrls, node.ContextOf(TreeState.Name));
         var longest = Math.Max(ShareBytesMin, store.Options.RequestBytesMax);
         Requests = new ByteBudget(Clients.Claim("requests", node.Memory.RequestsBytesMax, longest));
-        Answers = new ByteBudget(Clients.Claim("answers", node.Memory.AnswersBytesMax, longest));
+        Answers = new ByteBudget(Clients.Claim("answers", node.Memory.AnswersBytesMax, longest))
+        {
+            Spill = Clients.Spill,
+        };
         store.WatchShare = Clients.Claim("watches", node.Memory.WatchBacklogsBytesMax, ShareBytesMin);
         store.WatchShare.Used = () => store.Service.Watches.Bytes;
         Log = new ClientLog("ZooKeeper", node.Http.Loggers.CreateLogger("Synod.Api.ZooKeeper"));

@@ -8,8 +8,9 @@ namespace Synod.EndToEnd.Tests.Overload;
 internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string[] flags, ITestOutputHelper output)
     : IAsyncDisposable
 {
+    public const int LargeKey = 1;
+
     private const long ContainerBytes = 512 << 20;
-    private const int LargeKey = 1;
     private const int LargeBytes = 1_000_000;
     private const int FillWriters = 8;
     private const int ObjectsPerMegabyte = 13_000;
@@ -149,6 +150,15 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
         Assert.DoesNotContain("\"stopped\"", await cluster.GetTextAsync(Node, "/state"), StringComparison.Ordinal);
         var atLimit = (await MetricsAsync("dotnet_gc_collections_at_limit_total")).Single();
         output.WriteLine($"{DateTime.UtcNow:T} all ports serve after {after}; {atLimit} collections at the limit");
+    }
+
+    /// <summary>A port takes a value, and returns it.</summary>
+    public async Task AssertServesAsync(ClientPort port, int bytes)
+    {
+        var key = NextKey();
+        await SucceedAsync(port, () => port.Write(key, bytes));
+        await SucceedAsync(port, () => [port.Read(key)]);
+        AssertAlive();
     }
 
     /// <summary>Deletes a part of what the loads have written. Then every port takes writes again.</summary>

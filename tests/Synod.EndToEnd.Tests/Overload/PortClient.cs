@@ -55,6 +55,16 @@ internal sealed class PortClient(ClientPort port) : IDisposable
         return null;
     }
 
+    /// <summary>Reads and discards bytes. Returns false at the end of the connection.</summary>
+    public async Task<bool> TryReadAsync(int bytes, CancellationToken ends)
+    {
+        await using var stream = new NetworkStream(_socket);
+        return await stream.ReadAtLeastAsync(new byte[bytes], bytes, throwOnEndOfStream: false, ends) == bytes;
+    }
+
+    public async Task SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken ends) =>
+        await _socket.SendAsync(bytes, ends);
+
     public void Dispose() => _socket.Dispose();
 
     private async Task<string?> ReceiveAsync(string success, CancellationToken ends)

@@ -7,6 +7,8 @@ public sealed class SlowClientTests(ITestOutputHelper output)
 {
     private const int QuickClients = 40;
     private const int PollsPerLaterClient = 20;
+    private const int SlowTransfers = 100;
+    private const int ShortBytes = 100_000;
 
     [Fact]
     [Checklist("30")]
@@ -20,6 +22,24 @@ public sealed class SlowClientTests(ITestOutputHelper output)
             await StallAsync(node, port, node.IncompleteWrite(port), "it does not complete its request");
         }));
         await node.AssertReadsAsync("stalled clients");
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_hundred_slow_transfers_on_a_port_all_begin_and_another_client_is_served()
+    {
+        await using var node = await LoadedNode.StartAsync(output);
+        await node.PrepareAsync();
+        foreach (var port in node.Ports.Where(static port => port is not EtcdPort))
+        {
+            using var slow = new SlowClients(port);
+            for (var client = 0; client < SlowTransfers; client++)
+            {
+                await slow.AddReaderAsync(port.Read(LoadedNode.LargeKey));
+                await (port is S3Port ? slow.AddWriterAsync(node.IncompleteWrite(port)) : Task.CompletedTask);
+            }
+            await node.AssertServesAsync(port, ShortBytes);
+        }
     }
 
     /// <summary>

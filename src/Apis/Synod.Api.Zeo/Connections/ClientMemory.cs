@@ -32,10 +32,11 @@ internal sealed class ClientMemory
 
     /// <param name="memoryBytes">The memory of the process.</param>
     /// <param name="ledger">Grants the budgets; null to give them all that they want.</param>
-    public ClientMemory(long memoryBytes, MemoryLedger? ledger = null)
+    /// <param name="spill">See <see cref="ByteBudget.Spill"/>.</param>
+    public ClientMemory(long memoryBytes, MemoryLedger? ledger = null, SpillFile? spill = null)
     {
         _ledger = ledger ??= new();
-        Answers = new(Claim("answers", AnswersMemoryParts));
+        Answers = new(Claim("answers", AnswersMemoryParts)) { Spill = spill };
         // Short answers and events pass a full budget, so other parts of the node must leave room for them.
         Claim("short_answers", ShortAnswersMemoryParts).Used = () => Math.Max(0, -Answers.FreeBytes);
         Transactions = new(Reserve("transactions", TransactionsMemoryParts), () => Part(TransactionMemoryParts));

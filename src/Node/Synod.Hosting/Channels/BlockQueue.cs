@@ -23,8 +23,9 @@ internal readonly record struct Block(ReadOnlyMemory<byte> Bytes, byte[]? Rented
 /// </summary>
 internal sealed class BlockQueue : IBufferWriter<byte>
 {
+    public const int BlockBytesMax = StallRule.ProgressBytesMin;
+
     private const int BlockBytesMin = 4 << 10;
-    private const int BlockBytesMax = StallRule.ProgressBytesMin;
 
     /// <summary>A shorter message is cheaper to copy than to send with a write of its own.</summary>
     private const int SharedBytesMin = 16 << 10;
@@ -39,7 +40,7 @@ internal sealed class BlockQueue : IBufferWriter<byte>
     public long Bytes { get; private set; }
 
     /// <summary>Adds bytes that never change.</summary>
-    public void Share(ReadOnlyMemory<byte> bytes)
+    public void Share(ReadOnlyMemory<byte> bytes, int blockBytes)
     {
         if (bytes.Length < SharedBytesMin)
         {
@@ -48,9 +49,9 @@ internal sealed class BlockQueue : IBufferWriter<byte>
         }
         EndBlock();
         Bytes += bytes.Length;
-        for (var at = 0; at < bytes.Length; at += SharedBlockBytesMax)
+        for (var at = 0; at < bytes.Length; at += blockBytes)
         {
-            _full.Enqueue(new Block(bytes.Slice(at, Math.Min(SharedBlockBytesMax, bytes.Length - at)), null));
+            _full.Enqueue(new Block(bytes.Slice(at, Math.Min(blockBytes, bytes.Length - at)), null));
         }
     }
 

@@ -58,6 +58,8 @@ internal sealed class ClientChannel
 
     public ClientOutbox Outbox { get; }
 
+    public TimeProvider Time => _time;
+
     /// <summary>For the end of a <see cref="ReadAsync"/>, and for reads that do not wait for the client.</summary>
     public PipeReader Input { get; }
 

@@ -10,7 +10,9 @@ namespace Synod.Hosting.Channels;
 /// The messages of a <see cref="ClientChannel"/> that its client has not read. They count in a budget that all clients
 /// of the API share. Any thread may call it, and no member blocks.
 /// </summary>
+#pragma warning disable CA1001 // The sender leaves no spilled block when it ends.
 internal sealed class ClientOutbox : IThreadPoolWorkItem
+#pragma warning restore CA1001
 {
     /// <summary>Every client can queue this much, so the clients that do not read cannot stop the others.</summary>
     public const int OwnBytes = 16 << 10;
@@ -28,6 +30,10 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     private readonly ByteBudget _budget;
     private readonly Action _send;
     private TaskCompletionSource? _progress;
+    private SpilledBlocks? _spilled;
+
+    /// <summary>The block that a slow client reads is its own. Otherwise many would fill a small budget.</summary>
+    private volatile int _ownBlockBytes;
     private long _unsent;
     private long _reserved;
     private bool _isSending;
@@ -66,9 +72,13 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     /// <summary>The bytes that wait in <see cref="Writer"/>.</summary>
     public long WrittenBytes => _blocks.Bytes;
 
+    /// <summary>The unsent bytes that the budget does not count.</summary>
+    private long SpilledBytes => (_spilled?.Bytes ?? 0) + _ownBlockBytes;
+
     /// <summary>
-    /// Whether a further answer may be built. A client with a backlog gets none while memory is short. So the last
-    /// quarter of the budget is for clients that read, and their short answers pass even a full budget.
+    /// Whether a further answer may be built. A client with a backlog gets none while memory is short, or while that
+    /// backlog is on the disk. So the last quarter of the budget is for clients that read, and their short answers pass
+    /// even a full budget.
     /// </summary>
     /// <param name="bytes">The length of the answer; 0 if it is short, and <c>int.MaxValue</c> if unknown.</param>
     /// <param name="reserved">The part of it that is reserved. A message never counts against itself.</param>
@@ -77,7 +87,7 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
         var ahead = UnsentBytes + (bytes == 0 ? 0 : Volatile.Read(ref _reserved) - reserved);
         if (ahead > OwnBytes)
         {
-            return ahead < AheadBytesMax && !_budget.IsShortWithout(reserved);
+            return ahead < AheadBytesMax && SpilledBytes == 0 && !_budget.IsShortWithout(reserved);
         }
         var hasRoom = bytes <= OwnBytes || _budget.Bytes - reserved <= _budget.BytesMax;
         if (!hasRoom)
@@ -150,8 +160,8 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
         {
             if (!_channel.IsClosed)
             {
-                _blocks.Share(message);
                 Count(message.Length);
+                _blocks.Share(message, _budget.IsShort ? BlockQueue.BlockBytesMax : BlockQueue.SharedBlockBytesMax);
             }
         }
     }
@@ -225,18 +235,27 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
     private async Task SendAsync()
     {
         StallTimer? stall = null;
-        for (var block = Next(default); !block.Bytes.IsEmpty; block = Next(block))
+        SlowClientRule? slow = null;
+        var block = Next(sentBytes: 0);
+        while (!block.Bytes.IsEmpty)
         {
+            var bytes = block.Bytes.Length;
             try
             {
-                var write = _isBroken ? default : WriteAsync(block.Bytes);
+                var write = _isBroken ? default : WriteAsync(block);
+                block = block with { Bytes = default }; // Otherwise it would keep a spilled message in memory.
                 stall ??= write.IsCompleted ? null : _channel.Watch(NewRule(), "it does not read its answers in time");
-                if (await write.ConfigureAwait(false) is { IsCompleted: true } or { IsCanceled: true })
+                var maySpill = !write.IsCompleted && _budget.Spill is not null && UnsentBytes - SpilledBytes > OwnBytes;
+                var result = maySpill
+                    ? await SpillDuringAsync(write.AsTask(), bytes, slow ??= new(_budget, _channel.Time))
+                        .ConfigureAwait(false)
+                    : await write.ConfigureAwait(false);
+                if (result is { IsCompleted: true } or { IsCanceled: true })
                 {
                     _isBroken = true;
                 }
-                stall?.Rule.Moved(block.Bytes.Length);
-                if (UnsentBytes - block.Bytes.Length <= OwnBytes)
+                stall?.Rule.Moved(bytes);
+                if (UnsentBytes - SpilledBytes - (bytes - _ownBlockBytes) <= OwnBytes)
                 {
                     stall?.Rule.EndDelay();
                 }
@@ -249,58 +268,126 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
             {
                 _channel.Close(null);
             }
-            else if (UnsentBytes > block.Bytes.Length)
+            else if (UnsentBytes > bytes)
             {
                 await ConnectionThreads.LeaveSharedThreadAsync();
             }
+            block.Return();
+            _budget.Return(bytes - _ownBlockBytes);
+            _ownBlockBytes = 0;
+            block = _spilled is { IsEmpty: false } ? await NextSpilledAsync(bytes).ConfigureAwait(false) : Next(bytes);
         }
         stall?.Dispose();
     }
 
-    private ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> bytes) =>
-        SeparatesLastByte?.Invoke(bytes) == true ? WriteTwiceAsync(bytes) : WriteOnceAsync(bytes);
+    private ValueTask<FlushResult> WriteAsync(in Block block) =>
+        SeparatesLastByte?.Invoke(block.Bytes) == true ? WriteTwiceAsync(block) : WriteOnceAsync(block);
 
-    private async ValueTask<FlushResult> WriteTwiceAsync(ReadOnlyMemory<byte> bytes)
+    private async ValueTask<FlushResult> WriteTwiceAsync(Block block)
     {
-        var first = await WriteOnceAsync(bytes[..^1]).ConfigureAwait(false);
-        return first.IsCompleted || first.IsCanceled ? first : await WriteOnceAsync(bytes[^1..]).ConfigureAwait(false);
+        var first = await WriteOnceAsync(block with { Bytes = block.Bytes[..^1] }).ConfigureAwait(false);
+        return first.IsCompleted || first.IsCanceled
+            ? first
+            : await WriteOnceAsync(block with { Bytes = block.Bytes[^1..] }).ConfigureAwait(false);
     }
 
-    private ValueTask<FlushResult> WriteOnceAsync(ReadOnlyMemory<byte> bytes)
+    private ValueTask<FlushResult> WriteOnceAsync(in Block block)
     {
-        if (!_channel.Threads.IsBuffered)
+        if (!_channel.Threads.IsBuffered && block.Rented is not null)
         {
-            return _output.WriteAsync(bytes);
+            return _output.WriteAsync(block.Bytes);
         }
-        // Kestrel's own write would split the bytes into segments of 4 KiB, which cost more to send.
-        bytes.Span.CopyTo(_output.GetSpan(bytes.Length));
-        _output.Advance(bytes.Length);
+        // Kestrel's own write would split the bytes into segments of 4 KiB, which cost more to send. A write from a
+        // shared message would keep all of it in memory.
+        block.Bytes.Span.CopyTo(_output.GetSpan(block.Bytes.Length));
+        _output.Advance(block.Bytes.Length);
         return _output.FlushAsync();
     }
 
-    /// <summary>Frees a block that is sent, and takes the next one. That is empty at the end.</summary>
-    private Block Next(in Block sent)
+    private async Task<FlushResult> SpillDuringAsync(Task<FlushResult> write, int bytes, SlowClientRule rule)
     {
-        if (!sent.Bytes.IsEmpty)
+        if (await rule.MustSpillAsync(write).ConfigureAwait(false))
         {
-            sent.Return();
-            _budget.Return(sent.Bytes.Length);
+            await SpillAsync(bytes).ConfigureAwait(false);
         }
+        return await write.ConfigureAwait(false);
+    }
+
+    /// <summary>Spills the queued blocks. Later ones stay, so that a flood of events cannot stop the sends.</summary>
+    private async Task SpillAsync(int writingBytes)
+    {
+        var own = Math.Min(writingBytes, BlockQueue.BlockBytesMax);
+        _budget.Return(own - _ownBlockBytes);
+        _ownBlockBytes = own;
+        _spilled ??= new SpilledBlocks(_budget);
+        for (var left = UnsentBytes - SpilledBytes; left > 0 && _spilled.TakesBlocks;)
+        {
+            Block block;
+            lock (_gate)
+            {
+                block = _blocks.Take();
+            }
+            if (block.Bytes.IsEmpty)
+            {
+                return;
+            }
+            left -= block.Bytes.Length;
+            await _spilled.AddAsync(block).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Counts a block that is sent, and takes the next one. That is empty at the end.</summary>
+    private Block Next(long sentBytes)
+    {
         lock (_gate)
         {
-            Volatile.Write(ref _unsent, _unsent - sent.Bytes.Length);
-            _progress?.SetResult();
-            _progress = null;
+            CountSent(sentBytes);
             var next = _blocks.Take();
             _isSending = !next.Bytes.IsEmpty;
             return next;
         }
     }
 
+    private async ValueTask<Block> NextSpilledAsync(long sentBytes)
+    {
+        if (_isBroken)
+        {
+            sentBytes += _spilled!.Bytes;
+            _spilled.Dispose();
+        }
+        if (_spilled!.IsEmpty)
+        {
+            return Next(sentBytes);
+        }
+        lock (_gate)
+        {
+            CountSent(sentBytes);
+        }
+        try
+        {
+            var isCounted = _spilled.Bytes == 0;
+            var block = await _spilled.TakeAsync().ConfigureAwait(false);
+            _ownBlockBytes = isCounted ? 0 : block.Bytes.Length;
+            return block;
+        }
+        catch (IOException e)
+        {
+            _channel.Abort($"its answers cannot be read from the disk: {e.Message}");
+            return await NextSpilledAsync(sentBytes: 0).ConfigureAwait(false);
+        }
+    }
+
+    private void CountSent(long bytes)
+    {
+        Volatile.Write(ref _unsent, _unsent - bytes);
+        _progress?.SetResult();
+        _progress = null;
+    }
+
     private StallRule NewRule()
     {
         var isWanted = _budget.WatchDemand();
-        return new StallRule(() => _budget.IsShort || HoldsTooMuch())
+        return new StallRule(() => _budget.IsShort || SpilledBytes > 0 || HoldsTooMuch())
         {
             StalledMax = StalledMax,
             DelayingMax = ClientChannel.DelayingMax,
@@ -308,7 +395,7 @@ internal sealed class ClientOutbox : IThreadPoolWorkItem
             IsAlone = () => _budget.Bytes - Held() <= _budget.BytesMax / OthersDivisor && !HoldsTooMuch(),
         };
 
-        long Held() => UnsentBytes + Volatile.Read(ref _reserved) + HeldBytes();
+        long Held() => UnsentBytes - SpilledBytes + Volatile.Read(ref _reserved) + HeldBytes();
 
         bool HoldsTooMuch() => UnsentBytes >= BacklogBytesMax || _channel.HoldsScarceInput();
     }
