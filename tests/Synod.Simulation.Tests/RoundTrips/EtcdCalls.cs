@@ -44,7 +44,9 @@ internal sealed class EtcdCalls(NodeMachine member, string? user = null) : INode
     private KvService Keys => new(_node, new ApiIdentity(_node), new EtcdApiOptions());
 
     private LockService Locks => new(
-        new(new(this, _caller), new LeaseRenewals(this, TimeProvider.System), TimeProvider.System),
+        new(
+            new(this, _caller), new(new LeaseRenewals(this, TimeProvider.System), TimeProvider.System),
+            TimeProvider.System),
         new ApiIdentity(this));
 
     public Task PutAsync() => RunAsync(Keys.Put(new PutRequest { Key = Name }.ToByteArray(), new(), out _)!);
