@@ -18,7 +18,7 @@ internal static class BodyReads
         cancellationToken.ThrowIfCancellationRequested();
         var reading = body.ReadAsync(CancellationToken.None);
         await using var cancel = (reading.IsCompleted ? CancellationToken.None : cancellationToken)
-            .UnsafeRegister(static reader => ((PipeReader)reader!).CancelPendingRead(), body).ConfigureAwait(false);
+            .UnsafeRegister(static reader => Cancel((PipeReader)reader!), body).ConfigureAwait(false);
         var read = await reading.ConfigureAwait(false);
         if (read.IsCanceled)
         {
@@ -50,6 +50,18 @@ internal static class BodyReads
                 http.Abort(); // Kestrel learns of a broken connection only later.
             }
             throw;
+        }
+    }
+
+    private static void Cancel(PipeReader body)
+    {
+        try
+        {
+            body.CancelPendingRead();
+        }
+        catch (IOException)
+        {
+            // The client has aborted its HTTP/2 stream, so the read fails by itself.
         }
     }
 }
