@@ -10,12 +10,15 @@ namespace Synod.Api.Redis.Transactions;
 /// </summary>
 internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
 {
-    /// <summary>A further EXEC waits in the registers, for its own locks.</summary>
-    private const int QueuedMax = 64;
+    /// <summary>The most EXECs of one transaction. The queue itself has at most one for each connection.</summary>
+    private const int SharedMax = 256;
 
-    /// <summary>A larger EXEC runs alone, so that a full queue stays within the limits of one transaction.</summary>
+    /// <summary>The most commands of a shared transaction.</summary>
+    private const int SharedCommandsMax = 2048;
+
+    /// <summary>A larger EXEC runs alone, so that many fit into one transaction.</summary>
     private const int CommandsMax = 32;
-    private const int BytesMax = Transaction.BytesMax / QueuedMax;
+    private const int BytesMax = Transaction.BytesMax / 64;
 
     private readonly Lock _gate = new();
 
@@ -37,26 +40,35 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
         call is { HasHeavyParts: false, Parts.Commands.Count: <= CommandsMax }
         && call.Parts.List.Watched.TrueForAll(static watched => watched is null)
         && !call.Parts.Commands.Any(static each => Transaction.SpecOf(each).UsesVersion)
-        && call.Parts.Commands.Sum(static each => each.Bytes.Length) <= BytesMax;
+        && BytesOf(call) <= BytesMax;
 
-    /// <summary>A refusal or a limit can concern only one of the calls, or only their sum.</summary>
-    private void Answer(List<PartsCall> calls, PartsCall shared)
+    private static int BytesOf(PartsCall call) => call.Parts.Commands.Sum(static each => each.Bytes.Length);
+
+    /// <summary>
+    /// A refusal or a limit can concern only one of the calls, or only their sum. Then they keep their places, and run
+    /// in smaller groups, at last alone.
+    /// </summary>
+    private void Answer(ExecQueue queue, List<Entry> entries, PartsCall shared)
     {
-        var first = 0;
-        foreach (var call in calls)
+        if (shared.Answers is { } answers)
         {
-            if (shared.Answers is { } answers)
+            var first = 0;
+            foreach (var (call, _) in entries)
             {
                 call.Commit(answers[first..(first + call.Parts.Commands.Count)]);
                 first += call.Parts.Commands.Count;
             }
-            else if (shared.Failure is { } failure && BatchTransaction.ConcernsAll(failure))
+        }
+        else if (shared.Failure is { } failure && BatchTransaction.ConcernsAll(failure))
+        {
+            entries.ForEach(entry => entry.Call.Fail(failure));
+        }
+        else
+        {
+            lock (_gate)
             {
-                call.Fail(failure);
-            }
-            else
-            {
-                node.Submit(call);
+                queue.Waiting.InsertRange(0, entries);
+                queue.CallsMax = entries.Count / 2;
             }
         }
     }
@@ -73,16 +85,13 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
             var queue = call.Keys.Select(_queues.GetValueOrDefault).FirstOrDefault(static each => each is not null);
             if (queue is null)
             {
-                var begun = new ExecQueue(call.Parts.Protocol);
+                var begun = new ExecQueue();
                 Claim(begun, call);
                 call.WhenFree = () => RunNext(begun);
                 return false;
             }
-            if (queue.Waiting.Count == QueuedMax || queue.Protocol != call.Parts.Protocol)
-            {
-                return false;
-            }
-            queue.Waiting.Add((call, time.GetTimestamp()));
+
+            queue.Waiting.Add(new Entry(call, time.GetTimestamp()));
             Claim(queue, call);
             return true;
         }
@@ -91,29 +100,36 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
     /// <summary>A transaction ends two rounds after its answers, so the next calls of its clients join.</summary>
     private void RunNext(ExecQueue queue)
     {
-        List<PartsCall> calls = [];
-        List<PartsCall> overdue = [];
+        List<Entry> overdue;
+        List<Entry> next;
         lock (_gate)
         {
-            foreach (var (call, since) in queue.Waiting)
-            {
-                (time.GetElapsedTime(since) > PromptRegisters.DelayMax ? overdue : calls).Add(call);
-            }
-            queue.Waiting.Clear();
+            overdue = [.. queue.Waiting.TakeWhile(IsOverdue)];
+            queue.Waiting.RemoveRange(0, overdue.Count);
             queue.Keys.ForEach(key => _queues.Remove(key));
             queue.Keys.Clear();
-            calls.ForEach(call => Claim(queue, call));
+            queue.Waiting.ForEach(entry => Claim(queue, entry.Call));
+            next = queue.TakeNext();
         }
-        overdue.ForEach(static call => call.Fail(RegisterFailure.TooManyRequests));
-        if (calls.Count == 0)
+
+        overdue.ForEach(static entry => entry.Call.Fail(RegisterFailure.TooManyRequests));
+        if (next.Count == 0)
         {
             return;
         }
-        var shared = new PartsCall(ExecParts.Join(calls.ConvertAll(static call => call.Parts)), heavy: []);
-        shared.WhenEnded = () => Answer(calls, shared);
-        shared.WhenFree = () => RunNext(queue);
-        node.Submit(shared);
+
+        var running = next[0].Call;
+        if (next.Count > 1)
+        {
+            running = new PartsCall(ExecParts.Join(next.ConvertAll(static entry => entry.Call.Parts)), heavy: []);
+            running.WhenEnded = () => Answer(queue, next, running);
+        }
+
+        running.WhenFree = () => RunNext(queue);
+        node.Submit(running);
     }
+
+    private bool IsOverdue(Entry entry) => time.GetElapsedTime(entry.Since) > PromptRegisters.DelayMax;
 
     private void Claim(ExecQueue queue, PartsCall call)
     {
@@ -126,11 +142,44 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
         }
     }
 
-    /// <param name="Protocol">The answers of one transaction have one version of the protocol.</param>
-    private sealed record ExecQueue(int Protocol)
+    private readonly record struct Entry(PartsCall Call, long Since);
+
+    private sealed class ExecQueue
     {
-        public List<(PartsCall Call, long Since)> Waiting { get; } = [];
+        /// <summary>Oldest first.</summary>
+        public List<Entry> Waiting { get; private set; } = [];
 
         public List<ReadOnlyMemory<byte>> Keys { get; } = [];
+
+        /// <summary>The most calls of the next transaction.</summary>
+        public int CallsMax { get; set; } = SharedMax;
+
+        /// <summary>Takes the oldest calls that fit into one transaction. Its answers have one protocol.</summary>
+        public List<Entry> TakeNext()
+        {
+            List<Entry> next = [];
+            List<Entry> later = [];
+            var commands = 0;
+            var bytes = 0;
+            foreach (var entry in Waiting)
+            {
+                var parts = entry.Call.Parts;
+                if (next.Count < CallsMax && parts.Protocol == Waiting[0].Call.Parts.Protocol
+                    && commands + CommandsMax <= SharedCommandsMax && bytes + BytesMax <= Transaction.BytesMax)
+                {
+                    next.Add(entry);
+                    commands += parts.Commands.Count;
+                    bytes += BytesOf(entry.Call);
+                }
+                else
+                {
+                    later.Add(entry);
+                }
+            }
+
+            Waiting = later;
+            CallsMax = Math.Min(SharedMax, 2 * CallsMax);
+            return next;
+        }
     }
 }

@@ -44,6 +44,16 @@ public sealed class SharedExecTests : IRegisterNode
         Assert.Equal("*2 :3 :7", AnswerOf(last));
     }
 
+    /// <summary>A call that ran beside the queue would compete with it for the keys.</summary>
+    [Fact]
+    public void Any_number_of_calls_waits_in_one_queue()
+    {
+        PartsCall[] calls = [.. Enumerable.Range(0, 600).Select(_ => Exec("INCR a", "INCR b"))];
+        Assert.Single(_submitted);
+        Assert.Equal(4, RunAll());
+        Assert.Equal(Enumerable.Range(1, 600).Select(static i => $"*2 :{i} :{i}"), calls.Select(AnswerOf));
+    }
+
     [Fact]
     public void Calls_on_other_keys_do_not_wait()
     {
