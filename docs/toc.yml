@@ -181,6 +181,7 @@
     - href: decisions/0129-request-ids-last-for-a-stated-time.md
     - href: decisions/0132-a-call-that-fails-throws.md
     - href: decisions/0133-transactions-on-csharp-objects-check-all-that-they-read.md
+    - href: decisions/0140-each-key-has-one-queue.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

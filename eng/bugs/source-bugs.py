@@ -666,9 +666,20 @@ FOUNDING_BUGS = [
 FIRST_FOUNDING_BUG = len(BUGS) + 1
 BUGS += FOUNDING_BUGS
 
+FAIRNESS_BUGS = [
+    ("queue: no turns", "a node that cannot forward its change competes with the owner", [
+        (REGISTERS + "Queues/KeyTurns.cs", "key.Hash) || !context.IsGateOpen())", "key.Hash) || !context.IsGateOpen() || BUG)")]),
+    ("queue: the nearest is first", "a younger request takes a free register before an older one has returned", [
+        (REGISTERS + "Queues/WaitingPlaces.cs", "? !isHeld : delaysAll)", "? !isHeld && !BUG : delaysAll && !BUG)")]),
+    ("queue: busy is called down", "a request that has only waited for others reports a lost majority", [
+        (REGISTERS + "Core/RegisterContext.cs", "return hasQuorum ?", "return hasQuorum && !BUG ?")]),
+]
+FIRST_FAIRNESS_BUG = len(BUGS) + 1
+BUGS += FAIRNESS_BUGS
+
 # The name of each kind of world (see kind_of), for --worlds.
 WORLDS = ("log", "registers", "zodb", "members", "catch-up", "whole-nodes", "transactions", "lives", "lives", "lives",
-          "three-copies", "redis", "locks", "tree", "real-disks", "users", "founding")
+          "three-copies", "redis", "locks", "tree", "real-disks", "users", "founding", "fairness")
 
 # The most seeds of some kinds of worlds (see kind_of). A seed of these takes seconds, and real disks have no world.
 SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0, 15: 40, 16: 40}
@@ -682,10 +693,11 @@ def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
     6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups, 9 one with slow links and
     an absent member, 10 a cluster that places its chunks, 11 Redis, 12 locks, 13 the tree, 14 none,
-    15 users and revocations, 16 the founding."""
+    15 users and revocations, 16 the founding, 17 fairness."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
               FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG, FIRST_SHARE_BUG,
-              FIRST_REDIS_BUG, FIRST_LOCK_BUG, FIRST_TREE_BUG, FIRST_DISK_BUG, FIRST_USER_BUG, FIRST_FOUNDING_BUG)
+              FIRST_REDIS_BUG, FIRST_LOCK_BUG, FIRST_TREE_BUG, FIRST_DISK_BUG, FIRST_USER_BUG, FIRST_FOUNDING_BUG,
+              FIRST_FAIRNESS_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -773,6 +785,7 @@ while (Console.ReadLine() is { } line)
             13 => ApiWorlds.Tree.Run(new SeedRun(numbers[0])).Violations,
             15 => AccessWorlds.Users.Run(new SeedRun(numbers[0])).Violations,
             16 => AccessWorlds.Founding.Run(new SeedRun(numbers[0])).Violations,
+            17 => ApiWorlds.Fairness.Run(new SeedRun(numbers[0])).Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";

@@ -47,8 +47,8 @@ internal readonly record struct ChangeResult
     /// <summary>Whether the payload is a lock, for which a full store has a reserve.</summary>
     internal bool IsLock { get; init; }
 
-    /// <summary>If set, the change writes only in the turn of this caller.</summary>
-    internal Changes.Contender Contender { get; init; }
+    /// <summary>If set, the caller keeps its place in the queue of the key until its change writes.</summary>
+    internal Queues.Contender Contender { get; init; }
 }
 
 /// <summary>

@@ -25,7 +25,7 @@ internal sealed class RegisterCounters
     /// <summary>Attempts that failed because of a higher ballot, or a change that this node had missed.</summary>
     public long Refusals { get; internal set; }
 
-    /// <summary>Changes that were forwarded to the preferred node of their key.</summary>
+    /// <summary>Changes that were forwarded to the owner of their key.</summary>
     public long Forwarded { get; internal set; }
 
     /// <summary>Rounds whose value this node has sent as a patch.</summary>

@@ -49,13 +49,13 @@ internal sealed record RegisterOptions
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// How long a node that has forwarded a change waits without a message from the other node. Then it proposes the
-    /// change itself.
+    /// How long a node waits for a silent peer in the queue of a key, beside the delay of their link. A blocked request
+    /// is repeated after this time too.
     /// </summary>
     public TimeSpan ForwardPatience { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// How long a node waits for the outcome of a forwarded change while the other node sends messages.
+    /// How long it waits for a peer that answers, beside the turns of other nodes. A message can have been lost.
     /// </summary>
     public TimeSpan ForwardPatienceMax { get; init; } = TimeSpan.FromSeconds(1);
 

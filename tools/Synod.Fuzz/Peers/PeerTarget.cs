@@ -121,6 +121,19 @@ internal abstract class PeerTarget<TNode> : FuzzTarget
             return this;
         }
 
+        /// <summary>Each member gets the request before any packet arrives, so that they compete.</summary>
+        public Recording SubmitToAll(int request)
+        {
+            Record([(byte)(Request | (request << 3))]);
+            foreach (var node in _nodes[1..])
+            {
+                _ = _target.Submit(node, request);
+                node.Step();
+            }
+            Deliver();
+            return this;
+        }
+
         /// <summary>Ends or restores all links of a member.</summary>
         public Recording Connect(int member, bool isUp)
         {

@@ -1,7 +1,7 @@
 using Synod.Fuzz.Nodes;
 using Synod.Node.Stores.Registers.Calls;
 using Synod.Paxos;
-using Synod.Registers.Changes;
+using Synod.Registers.Queues;
 using Synod.Registers.Values;
 
 namespace Synod.Fuzz.Peers;

@@ -22,6 +22,7 @@ internal sealed class RegistersTarget : PeerTarget<RegistersNode>
     [
         new Recording(this).Submit(1, 0, 1, 5, 7).ToInput(),
         new Recording(this).Submit(2, 0, 1, 1, 5, 7).Submit(3, 1, 4).Submit(1, 1, 6).ToInput(),
+        new Recording(this).SubmitToAll(1).Pass(1).SubmitToAll(1).SubmitToAll(4).Pass(1).SubmitToAll(5).ToInput(),
         new Recording(this).Submit(1, 0, 2).Submit(2, 3).Pass(4, times: 5).ToInput(),
         new Recording(this).Connect(1, false).Submit(2, 0, 4).Connect(1, true).Submit(1, 5, 4).Pass(1).ToInput(),
         new Recording(this).Submit(2, 0, 4).Submit(1, 8).Submit(2, 8).Submit(3, 8).Pass(4, times: 3).ToInput(),

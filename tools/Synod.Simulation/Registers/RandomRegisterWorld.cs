@@ -47,6 +47,7 @@ internal static class RandomRegisterWorld
             ThinkMost = think > thinkLeast ? think : thinkLeast,
             TimeToLiveMost = TimeSpan.FromMilliseconds(chance.OneIn(2) ? 100 : 1500),
             Chaos = chaos,
+            GateOpensAfter = new Chance(seed ^ 0x6A7E).OneIn(6) ? chaos / 2 : TimeSpan.Zero,
             Faults = new RegisterFaultMix
             {
                 Every = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(800)),

@@ -6,6 +6,7 @@ using Synod.Registers.Contents;
 using Synod.Registers.Expiry;
 using Synod.Registers.Messages;
 using Synod.Registers.Moves;
+using Synod.Registers.Queues;
 using Synod.Registers.Repair;
 using Synod.Simulation.Registers.Clients;
 
@@ -58,7 +59,7 @@ internal static class RegisterPacketText
                 return $"{r.U64()} by {r.Ballot()}";
             case MessageKind.Query:
                 return $"knows {r.Ballot()} {Key(ref r)}";
-            case MessageKind.Report:
+            case MessageKind.Report or MessageKind.Chosen:
                 return Accepted(ref r);
             case MessageKind.Forward:
                 return $"sequence {r.U64()} forget below {r.U64()} {Key(ref r)} {Change(r.Bytes())}";
@@ -98,7 +99,13 @@ internal static class RegisterPacketText
             case MessageKind.Compared or MessageKind.Confirmed:
                 var answer = RangeAnswer.TryRead(ref r);
                 return $"{answer?.Digests.Count} ranges, {answer?.Page.Entries.Count} registers";
-            case MessageKind.AgesQuery:
+            case MessageKind.Turn:
+                return $"{(TurnStep)r.U8()} above {r.Ballot()} {Key(ref r)}";
+            case MessageKind.ForwardRead:
+                return $"with value {r.Flag()} {Key(ref r)}";
+            case MessageKind.Standing or MessageKind.MemoryLimit:
+                return $"{r.U8()}";
+            case MessageKind.AgesQuery or MessageKind.Waited:
                 return "";
             case MessageKind.Ages:
                 return $"{AgeRunCodec.TryRead(ref r)?.Count} runs";

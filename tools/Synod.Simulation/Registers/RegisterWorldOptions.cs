@@ -89,6 +89,9 @@ internal sealed record RegisterWorldOptions
     /// <summary>If set, it gives each process its change function, and wraps its links.</summary>
     public Func<RegisterProcess, IPeers, (IChangeFunction Function, IPeers Links)>? Host { get; init; }
 
+    /// <summary>Until then the nodes send only what the last release knows.</summary>
+    public TimeSpan GateOpensAfter { get; init; }
+
     public RegisterFaultMix Faults { get; init; } = new();
 
     public RegisterOptions Registers { get; init; } = new();

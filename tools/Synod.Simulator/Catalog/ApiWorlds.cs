@@ -1,5 +1,6 @@
 using Synod.Simulation.Clients;
 using Synod.Simulator.Applications;
+using Synod.Simulator.Fairness;
 using Synod.Simulator.Locks;
 using Synod.Simulator.Redis;
 using Synod.Simulator.Removals;
@@ -32,6 +33,9 @@ internal static class ApiWorlds
 
     public static WorldKind Applications { get; } =
         new("applications", "Values, updates and locks of IRegisters", RunApplications) { Batch = new(1, 30) };
+
+    public static WorldKind Fairness { get; } =
+        new("fairness", "Near and distant members compete for a register", RunFairness) { Batch = new(1, 36) };
 
     public static WorldKind Locks { get; } = new("locks", "Locks, elections and leases of etcd's API", RunLocks)
     {
@@ -122,6 +126,21 @@ internal static class ApiWorlds
         return SeedResult.Of(
             world.Registers.Scheduler, violations,
             [.. ApplicationWorld.Situations.Select(name => new Situation(name, world.Reached[name]))]);
+    }
+
+    private static SeedResult RunFairness(SeedRun run)
+    {
+        var world = new FairnessWorld(run.Seed);
+        run.Follow(world.Registers.Scheduler);
+        var violations = world.Run();
+        var result = SeedResult.Of(world.Registers.Scheduler, violations,
+        [
+            .. Enum.GetValues<Contest>().Select(contest => new Situation(
+                $"a request is done: {contest}", world.Contest == contest ? world.Judge.Done : 0)),
+            new("a holder keeps its lock", world.Judge.Renewals),
+            new("a member freezes", world.Frozen is null ? 0 : 1),
+        ]);
+        return result with { Plan = world.Plan };
     }
 
     private static SeedResult RunLocks(SeedRun run)

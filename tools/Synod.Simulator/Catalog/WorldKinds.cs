@@ -18,6 +18,7 @@ internal static class WorldKinds
         ApiWorlds.Tree,
         ApiWorlds.Redis,
         ApiWorlds.Applications,
+        ApiWorlds.Fairness,
         ApiWorlds.Locks,
         ScheduleWorlds.Schedules,
         TypedWorlds.RequestIds,

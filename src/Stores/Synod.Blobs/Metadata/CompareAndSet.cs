@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Synod.Paxos;
 using Synod.Registers;
 using Synod.Registers.Copies;
+using Synod.Registers.Queues;
 
 namespace Synod.Blobs.Metadata;
 
@@ -21,6 +22,12 @@ internal sealed class CompareAndSet : IChangeFunction, IRegisterClasses
 
     private static readonly byte[] Written = [1];
 
+    /// <summary>
+    /// A refused update reads the register again and returns, and <see cref="RegisterCalls"/> runs only one at a time
+    /// for a key. Without a place in the queue, a distant node would never write between the updates of a near one.
+    /// </summary>
+    private static readonly Contender Updater = new(Contender.IdOfNode, TimeSpan.FromMilliseconds(150));
+
     /// <inheritdoc/>
     public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
     {
@@ -28,12 +35,18 @@ internal sealed class CompareAndSet : IChangeFunction, IRegisterClasses
         {
             return Announce(current, change[sizeof(ulong)..]);
         }
-        if (!BinaryPrimitives.TryReadUInt64LittleEndian(change, out var expected)
-            || (expected != AnyVersion && expected != VersionOf(current)))
+        if (!BinaryPrimitives.TryReadUInt64LittleEndian(change, out var expected))
         {
             return default;
         }
-        var result = new ChangeResult { Writes = true, Outcome = Written };
+
+        var contender = expected == AnyVersion ? default : Updater;
+        if (expected != AnyVersion && expected != VersionOf(current))
+        {
+            return new ChangeResult { Contender = contender };
+        }
+
+        var result = new ChangeResult { Writes = true, Outcome = Written, Contender = contender };
         return change.Length == sizeof(ulong) ? result : result with { Payload = change[sizeof(ulong)..].ToArray() };
     }
 

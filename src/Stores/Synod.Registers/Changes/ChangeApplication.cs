@@ -4,6 +4,7 @@ using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 using Synod.Registers.Transactions;
 using Synod.Registers.Values;
@@ -13,7 +14,7 @@ namespace Synod.Registers.Changes;
 /// <summary>Computes the next value of a register from the current one and the changes that wait.</summary>
 internal sealed class ChangeApplication(
     RegisterOptions options, Configuration members, IChangeFunction function, ExpiryClock expiries,
-    BallotSource ballots, RegisterMemory memory, WaitingNodes waiting, Horizons horizons, WatchedKeys watches)
+    BallotSource ballots, RegisterMemory memory, WaitingPlaces places, Horizons horizons, WatchedKeys watches)
 {
     /// <summary>The most changes of one round. The register keeps all their outcomes until the next round.</summary>
     private const int ChangesMax = 128;
@@ -26,20 +27,25 @@ internal sealed class ChangeApplication(
 
     private readonly RegisterContent _content = new() { OutcomeBytesMax = options.OutcomeBytesMax };
     private readonly PayloadBuffers _buffers = new();
-    private readonly ContenderQueues _contenders = new();
 
     /// <summary>Whether the content can have ended while this node was stopped. No change may use it then.</summary>
     private bool _mayHaveEnded;
 
+    private bool _isContended;
+
     public TimeToLiveRules Times { get; } = new(options, function, expiries);
+
+    private bool IsHeldLock => LockRules.IsLock(_content.Payload.GetValueOrDefault().Span);
 
     /// <summary>Applies the changes that wait to the value that phase 1 has found.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="key">The register. Its <see cref="KeyProposer.InRound"/> becomes the number of changes.</param>
+    /// <param name="isContended">Whether the rounds of two nodes have met in the register.</param>
     /// <returns>The next value. It is the current one if nothing changes, and null if the register stays
     /// empty.</returns>
-    public Value? Apply(Instant now, KeyProposer key)
+    public Value? Apply(Instant now, KeyProposer key, bool isContended)
     {
+        _isContended = isContended;
         var current = key.Proposer.Value;
         Check.That(_content.TryRead(current));
         var round = key.Proposer.Ballot.Round;
@@ -49,7 +55,7 @@ internal sealed class ChangeApplication(
         var pending = key.Pending;
         var oldestOwn = OldestOwn(pending);
         key.InRound = 0;
-        while (key.InRound < pending.Length && key.InRound < ChangesMax
+        while (key.InRound < pending.Length && key.InRound < ChangesMax && pending[key.InRound].Wish != PeerWish.Turn
             && (key.InRound == 0 || _content.KeptBytes <= RoundOutcomeBytesMax))
         {
             ref var change = ref pending[key.InRound];
@@ -226,51 +232,50 @@ internal sealed class ChangeApplication(
         {
             return AwaitTimeOfDay(ref change);
         }
+
+        var claimant = new Claimant(Claim.Change, change.Id.Node);
         if (_content.Transactions.Intent is not null)
         {
-            return Block(now, key, ref change);
+            return Block(now, key, claimant, ref change);
         }
-        waiting.Remove(key.Hash, change.Id.Node);
         var version = NextVersion(round);
         if (!TryCompute(now, key, version, change.Change.Span, ref change, out var result))
         {
-            return KeepIfForwarded(change);
+            return KeepNotDone(change);
         }
         if (Times.AwaitsDate(now, result))
         {
             return AwaitTimeOfDay(ref change);
         }
-        (change.Status, change.Outcome) = (ChangeStatus.Done, result.Outcome);
-        if (TryDefer(now, key, result, ref change))
+        if (result.Contender.Id != 0)
         {
-            return true;
+            Leave(key, claimant); // Behind a transaction, the change was not known as that of a contender.
+            claimant = new Claimant(Claim.Contender, change.Id.Node, result.Contender.Id);
+            _isContended |= !result.Writes;
         }
+
+        if (result.Writes && places.IsBehind(now, key.Hash, claimant, change.Arrival, IsHeldLock))
+        {
+            return Block(now, key, claimant, ref change);
+        }
+
+        (change.Status, change.Outcome) = (ChangeStatus.Done, result.Outcome);
+        if (claimant.Claim == Claim.Contender && !result.Writes)
+        {
+            places.KeepRefused(now, key.Hash, claimant, change.Arrival, result.Contender.ReturnsWithin);
+        }
+        else
+        {
+            Leave(key, claimant);
+        }
+
         if (!result.Writes)
         {
-            return KeepIfForwarded(change);
+            return KeepNotDone(change);
         }
+
         Write(now, key, result, version);
         _content.Keep(new KeptChange(change.Id, KeptStatus.Done, result.Outcome), change.ForgetBelow);
-        return true;
-    }
-
-    /// <summary>Refuses the change of a contender that cannot write, or whose turn has not come.</summary>
-    private bool TryDefer(Instant now, KeyProposer key, in ChangeResult result, ref PendingChange change)
-    {
-        if (result.Contender.Id == 0)
-        {
-            return false;
-        }
-        if (_contenders.TryPass(now, key.Hash, result.Contender, result.Writes))
-        {
-            return false;
-        }
-        if (result.Writes)
-        {
-            change.Outcome = new ValueAnswer(ValueStatus.OutOfTurn).Encode();
-        }
-        // Only a node with a kept change forwards its next one, and so reaches the queue of the preferred node.
-        _content.Keep(new KeptChange(change.Id, KeptStatus.NotDone, default), change.ForgetBelow);
         return true;
     }
 
@@ -283,7 +288,7 @@ internal sealed class ChangeApplication(
         if (!TransactionCodec.TryRead(change.Change, out TransactionStep step))
         {
             change.Status = ChangeStatus.Failed;
-            return KeepIfForwarded(change);
+            return KeepNotDone(change);
         }
         if (step.Kind == StepKind.Lock)
         {
@@ -292,20 +297,26 @@ internal sealed class ChangeApplication(
             {
                 return AwaitTimeOfDay(ref change);
             }
-            if (state.Obstacle is not null || !waiting.IsNext(now, key.Hash, change.Id.Node))
+            Claimant? claimant = TransactionCodec.Waits(change.Change.Span) ? new(Claim.Lock, change.Id.Node) : null;
+            if (state.Obstacle is not null || places.IsBehind(now, key.Hash, claimant, change.Arrival, IsHeldLock))
             {
-                return Block(now, key, ref change);
+                return Block(now, key, claimant, ref change);
             }
-            waiting.Remove(key.Hash, change.Id.Node);
+
+            if (claimant is { } waited)
+            {
+                places.Leave(key.Hash, waited); // The end of the transaction wakes the next request.
+            }
+
             if (key.Proposer.Value is null && memory.RefusesTombstones)
             {
                 (change.Status, change.Outcome) = (ChangeStatus.TooLarge, RegisterMemory.Refusal);
-                return KeepIfForwarded(change);
+                return KeepNotDone(change);
             }
             var (version, result) = (NextVersion(round), default(ChangeResult));
             if (step.Data is { } bytes && !TryCompute(now, key, version, bytes.Span, ref change, out result))
             {
-                return KeepIfForwarded(change);
+                return KeepNotDone(change);
             }
             step = step with { Data = result.Writes ? TransactionCodec.Encode(result, version) : default(Value?) };
             reply = new StepReply(StepAnswer.Done, result.Writes, version, result.Outcome);
@@ -313,7 +324,7 @@ internal sealed class ChangeApplication(
         else if (step.Kind == StepKind.Stage && TransactionCodec.TryRead(step.Data!.Value, out var staged, out _)
             && !Fits(staged, ref change))
         {
-            return KeepIfForwarded(change);
+            return KeepNotDone(change);
         }
         else if (step.Kind == StepKind.Inspect)
         {
@@ -321,7 +332,7 @@ internal sealed class ChangeApplication(
                 && TransactionCodec.TryRead(own, out var inspected, out _) ? inspected.Payload : null;
             change.Outcome = TransactionCodec.Encode(new StepReply(StepAnswer.Done, Data: list.GetValueOrDefault()));
             change.Status = ChangeStatus.Done;
-            return KeepIfForwarded(change);
+            return KeepNotDone(change);
         }
         var answer = state.Step(step, out var next, out var write);
         reply = answer == StepAnswer.Done ? reply
@@ -329,7 +340,7 @@ internal sealed class ChangeApplication(
         (change.Status, change.Outcome) = (ChangeStatus.Done, TransactionCodec.Encode(reply));
         if (answer != StepAnswer.Done || (state.IsEmpty && next.IsEmpty))
         {
-            return KeepIfForwarded(change);
+            return KeepNotDone(change);
         }
         _content.Transactions = next;
         if (write is { } decided && TransactionCodec.TryRead(decided, out var written, out var writtenVersion))
@@ -342,22 +353,26 @@ internal sealed class ChangeApplication(
         return true;
     }
 
-    private bool Block(Instant now, KeyProposer key, ref PendingChange change)
+    private void Leave(KeyProposer key, Claimant claimant) =>
+        key.CallsNext = places.Leave(key.Hash, claimant) ?? key.CallsNext;
+
+    private bool Block(Instant now, KeyProposer key, Claimant? claimant, ref PendingChange change)
     {
-        if (!change.IsStep || TransactionCodec.Waits(change.Change.Span))
+        if (claimant is { } waiting)
         {
-            waiting.Add(now, key.Hash, change.Id.Node);
+            places.KeepBlocked(now, key.Hash, waiting, change.Arrival);
         }
+
         change.Status = ChangeStatus.Blocked;
         change.Outcome = _content.Transactions.Obstacle is { } obstacle ? TransactionCodec.Encode(obstacle) : default;
-        return KeepIfForwarded(change);
+        return KeepNotDone(change);
     }
 
     private bool AwaitTimeOfDay(ref PendingChange change)
     {
         change.Status = ChangeStatus.Blocked;
         change.Outcome = TransactionExchange.AwaitsTimeOfDay;
-        return KeepIfForwarded(change);
+        return KeepNotDone(change);
     }
 
     /// <summary>Runs the change function. If the result must not be used, the change gets its status.</summary>
@@ -412,12 +427,13 @@ internal sealed class ChangeApplication(
 
     /// <summary>
     /// Stores that a change has written nothing, if the change was forwarded. Another copy of it could still reach the
-    /// node that received it, and write there later.
+    /// node that received it, and write there later. A contended register stores every change, because a node can
+    /// forward only to a register that has one of its changes.
     /// </summary>
-    private bool KeepIfForwarded(in PendingChange change)
+    private bool KeepNotDone(in PendingChange change)
     {
         var isForwarded = change.WasForwarded || change.Request is null;
-        if (!isForwarded)
+        if (!isForwarded && !_isContended)
         {
             return false;
         }

@@ -40,6 +40,12 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
                 case null when change.IsChange:
                     SendOutcome(change, change.Status, change.Outcome);
                     break;
+                case null when change.Wish != PeerWish.None:
+                    MessageWriter.Chosen(
+                        context.Outbox, change.OriginTicket, key.Proposer.ValueBallot, key.Proposer.Value,
+                        sendsValue: change.Wish == PeerWish.Value);
+                    context.Outbox.Send(change.Id.Node, after: 0);
+                    break;
                 default:
                     break; // A round that only makes all acceptors equal.
             }
@@ -91,7 +97,10 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
             {
                 isInRound |= place < key.InRound;
                 key.RemoveAt(place);
-                GiveUp(change, RegisterFailure.NoQuorum);
+                if (change.Request is { } request)
+                {
+                    GiveUp(change, context.TimeoutOf(request));
+                }
             }
         }
         return isInRound;

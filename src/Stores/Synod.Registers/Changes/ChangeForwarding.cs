@@ -8,8 +8,8 @@ using Synod.Registers.Transactions;
 namespace Synod.Registers.Changes;
 
 /// <summary>
-/// Sends changes to the preferred node of their key while several nodes change the key. The preferred node combines the
-/// changes of all nodes in rounds that need one round trip. Otherwise the nodes would outbid each other. A change is
+/// Sends changes to the owner of their key while several nodes change the key. The owner combines the changes of all
+/// nodes in rounds that need one round trip. Otherwise the nodes would outbid each other. A change is
 /// forwarded once. If that fails, its own node proposes it with the same number, so that it is applied only once.
 /// </summary>
 internal sealed class ChangeForwarding(
@@ -17,19 +17,25 @@ internal sealed class ChangeForwarding(
 {
     private const int ChangesMax = 128;
 
-    /// <summary>Forwards the first changes that wait, if another node should propose them.</summary>
+    /// <summary>The node in whose queue the pending changes belong.</summary>
     /// <param name="key">The register.</param>
-    /// <param name="state">
-    /// Its state in this node's acceptor, which shows whether other nodes change it. No part of the value is kept.
-    /// </param>
-    public bool TryForward(KeyProposer key, in RegisterState state)
+    /// <param name="state">Its state in this node's acceptor, which shows whether other nodes change it.</param>
+    public NodeId OwnerOf(KeyProposer key, in RegisterState state)
     {
-        var isShared = key.WasRefused || IsUsedByPeer(key, state);
-        if (!isShared || context.Peers.PreferredFor(key.Hash) is var preferred
-            && (preferred == context.Self || IsQuickerWithout(key, preferred)))
+        var isShared = context.Collisions.Contains(context.Now, key.Hash) || IsUsedByPeer(key, state);
+        if (!isShared || key.TurnFrom != NodeId.None || key.IsRepair)
         {
-            return false;
+            return context.Self;
         }
+
+        // Two nodes that take each other for the owner must not wait for each other.
+        var owner = context.Owners.Of(key.Hash);
+        return owner == context.Self || key.HasEntryOf(owner) || IsQuickerWithout(key, owner) ? context.Self : owner;
+    }
+
+    /// <summary>Forwards the first changes that wait, if it can. No part of the state's value is kept.</summary>
+    public bool TryForward(KeyProposer key, in RegisterState state, NodeId owner)
+    {
         var pending = key.Pending;
         if (!application.Keeps(state.AcceptedValue, pending[0].Id))
         {
@@ -53,7 +59,7 @@ internal sealed class ChangeForwarding(
             var patch = pending.Length == 1
                 ? context.PatchOf(change.Change.Span, state.AcceptedBallot, state.AcceptedValue)
                 : null;
-            Send(key, preferred, change, forgetBelow, patch);
+            Send(key, owner, change, forgetBelow, patch);
         }
         if (count == 0)
         {
@@ -64,58 +70,13 @@ internal sealed class ChangeForwarding(
             later.AwaitsOutcome = false; // If it was forwarded before, this node has taken it back.
         }
         context.Counters.Forwarded += count;
-        (key.Stage, key.InRound) = (Stage.Forwarding, 0);
-        (key.ForwardedTo, key.WaitsSince) = (preferred, context.Now);
+        key.Await(Stage.Forwarding, owner, context.Now);
         return true;
     }
 
-    /// <summary>
-    /// Whether to wait longer for outcomes. A node that processes this key sends messages, so a silent node has
-    /// probably stopped. If this node took the changes back from a slow node, the two nodes would outbid each other.
-    /// </summary>
-    public bool IsWorthWaiting(KeyProposer key) => !IsQuickerWithout(key, key.ForwardedTo)
-        && (MayMoveLongValue(key, key.ForwardedTo, out var waited) || waited < context.Options.ForwardPatience
-            || (waited < context.Options.ForwardPatienceMax
-                && context.Now - context.Peers.HeardAt(key.ForwardedTo) < context.Options.ForwardPatience));
-
-    /// <summary>
-    /// Whether a refused node lets the round of its rival end first. On a slow link a round takes far longer than a
-    /// back-off, so two nodes that cannot forward their changes would outbid each other until both time out.
-    /// </summary>
-    public bool YieldsToRival(KeyProposer key, in RegisterState state)
-    {
-        var rival = Ballot.Max(state.Promised, key.Proposer.HighestRefusal).Node;
-        return !key.IsRepair && state.AcceptedBallot <= key.Proposer.Ballot
-            && context.Peers.IsUp(rival) && context.Peers.IsPreferredToSelf(rival, key.Hash)
-            && MayMoveLongValue(key, rival, out _) && !IsQuickerWithout(key, rival);
-    }
-
-    /// <summary>
-    /// Declines the changes of a peer that has outbid the round for them. That peer has probably taken them back, and
-    /// the two nodes would keep outbidding each other for the same changes. Call it between two rounds.
-    /// </summary>
-    public void ReturnToRival(KeyProposer key)
-    {
-        var promised = context.Acceptor.Peek(key.Key.Span).Promised;
-        if (promised <= key.Proposer.Ballot)
-        {
-            return;
-        }
-        foreach (ref readonly var change in key.Pending)
-        {
-            // A change that has arrived since the Prepare can be newer than the peer's ballot.
-            if (change is not { IsChange: true, Request: null, PrecedesPrepare: true }
-                || change.Id.Node != promised.Node)
-            {
-                return;
-            }
-        }
-        foreach (ref readonly var change in key.Pending)
-        {
-            endings.SendOutcome(change, ChangeStatus.Declined, default);
-        }
-        key.RemoveFirst(key.Pending.Length);
-    }
+    /// <summary>Whether to wait longer for a peer. A slow one and this node would outbid each other.</summary>
+    public bool IsWorthWaiting(KeyProposer key) => !IsQuickerWithout(key, key.Awaited)
+        && (MayMoveLongValue(key) || !context.Silence.HasFailed(key.Awaited, key.WaitsSince));
 
     /// <summary>Repeats a change that was forwarded as a patch, because the peer lacks the base.</summary>
     public void ForwardWhole(KeyProposer key, ulong sequence)
@@ -124,7 +85,7 @@ internal sealed class ChangeForwarding(
         {
             context.Counters.BasesMissed++;
             key.WaitsSince = context.Now;
-            Send(key, key.ForwardedTo, change, ChangeApplication.OldestOwn(key.Pending), patch: null);
+            Send(key, key.Awaited, change, ChangeApplication.OldestOwn(key.Pending), patch: null);
         }
     }
 
@@ -142,6 +103,7 @@ internal sealed class ChangeForwarding(
             change.AwaitsOutcome = false;
             if (status is not (ChangeStatus.Overtaken or ChangeStatus.Declined))
             {
+                context.QuorumSeenAt = context.Now;
                 var deadline = change.Deadline;
                 key.RemoveAt(place);
                 endings.End(request, status, outcome, deadline);
@@ -171,25 +133,27 @@ internal sealed class ChangeForwarding(
     private void Send(KeyProposer key, NodeId to, in PendingChange change, ulong forgetBelow, Patch? patch)
     {
         var sequence = change.Id.Sequence;
+        var waited = context.IsGateOpen() ? context.Now - change.Arrival : TimeSpan.Zero;
         if (patch is null)
         {
             MessageWriter.Forward(
-                context.Outbox, key.Ticket, sequence, forgetBelow, key.Key.Span, change.Change.Span, change.IsStep);
+                context.Outbox, key.Ticket, sequence, forgetBelow, key.Key.Span, change.Change.Span, change.IsStep,
+                waited);
         }
         else
         {
             MessageWriter.ForwardPatch(
-                context.Outbox, key.Ticket, sequence, forgetBelow, key.Key.Span, patch.Value, change.IsStep);
+                context.Outbox, key.Ticket, sequence, forgetBelow, key.Key.Span, patch.Value, change.IsStep, waited);
         }
         context.Outbox.Send(to, context.Ballots.Record);
     }
 
     /// <summary>A long value can cross the link in both phases of a round, and the peer is silent then.</summary>
-    private bool MayMoveLongValue(KeyProposer key, NodeId peer, out TimeSpan waited)
+    private bool MayMoveLongValue(KeyProposer key)
     {
         // A message to the peer needs one round trip, and each phase of its round another one.
-        var delay = context.Links.DelayOf(peer, Contracts.PeerLane.Data);
-        waited = context.Now - key.WaitsSince - (delay.RoundTrip * 3) - delay.Progress;
+        var delay = context.DelayOf(key.Awaited);
+        var waited = context.Now - key.WaitsSince - (delay.RoundTrip * 3) - delay.Progress;
         return delay.Progress > TimeSpan.Zero
             && (waited < context.Options.RequestTimeout / 2 || LongTransfers.AreNeeded(context, key));
     }
@@ -200,21 +164,21 @@ internal sealed class ChangeForwarding(
     /// </summary>
     private bool IsQuickerWithout(KeyProposer key, NodeId peer)
     {
-        if (!HasBacklog(peer) || LongTransfers.AreNeeded(context, key))
+        if (!context.Silence.HasBacklog(peer) || LongTransfers.AreNeeded(context, key))
         {
             return false;
         }
         var (voters, quick) = (context.Configuration.Voters, MemberSet.Empty);
         for (var place = 0; place < voters.Count; place++)
         {
-            quick = context.Peers.Reachable.Contains(place) && !HasBacklog(voters[place]) ? quick.With(place) : quick;
+            if (context.Peers.Reachable.Contains(place) && !context.Silence.HasBacklog(voters[place]))
+            {
+                quick = quick.With(place);
+            }
         }
         var quorums = context.Configuration.Quorums;
         return quorums.IsPhase1Quorum(quick) && quorums.IsPhase2Quorum(quick);
     }
-
-    private bool HasBacklog(NodeId peer) =>
-        context.Links.DelayOf(peer, Contracts.PeerLane.Data).Queued > context.Options.ForwardPatienceMax;
 
     /// <summary>If conditional Accepts are allowed, only a recent change counts, because they are faster.</summary>
     private bool IsUsedByPeer(KeyProposer key, in RegisterState state) =>

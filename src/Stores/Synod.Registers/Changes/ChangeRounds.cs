@@ -4,6 +4,7 @@ using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Changes;
@@ -16,6 +17,7 @@ internal sealed class ChangeRounds
 {
     private readonly RegisterContext _context;
     private readonly ChangeApplication _application;
+    private readonly KeyTurns _turns;
     private readonly RoundTable _table;
     private readonly ChangeForwarding _forwarding;
     private readonly RoundKinds _kinds;
@@ -24,15 +26,16 @@ internal sealed class ChangeRounds
     private readonly WholeValues _wholeValues;
     private readonly Action<KeyProposer> _continue;
 
-    public ChangeRounds(RegisterContext context, ChangeApplication application, Action<ReadRequest, ulong> readAgain)
+    public ChangeRounds(RegisterContext context, ChangeApplication application)
     {
         var endings = new ChangeEndings(context, application);
         _context = context;
         _application = application;
-        _table = new RoundTable(context);
+        _turns = new KeyTurns(context);
+        _table = new RoundTable(context, _turns);
         _forwarding = new ChangeForwarding(context, application, endings);
         _kinds = new RoundKinds(context, application);
-        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds, readAgain);
+        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds, _turns);
         _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, endings, _kinds);
         _wholeValues = new WholeValues(context, _table);
         _continue = _timeouts.Continue;
@@ -93,12 +96,28 @@ internal sealed class ChangeRounds
         }
     }
 
-    /// <summary>This node has accepted the value of a peer. A round that has waited for that can begin.</summary>
-    public void EndYield(ReadOnlySpan<byte> key, ulong hash)
+    /// <inheritdoc cref="KeyTurns.TakeGrant"/>
+    public void TakeGrant(NodeId from, ReadOnlySpan<byte> key, Ballot promised)
     {
-        if (_table.Find(key, hash) is { Stage: Stage.Yielding } proposer)
+        var proposer = _table.Find(key, KeyHash.Of(key));
+        if (_turns.TakeGrant(from, key, proposer, promised))
         {
-            _table.Queue(proposer);
+            _table.Queue(proposer!);
+        }
+    }
+
+    /// <summary>A peer has ended the turn that this node has granted.</summary>
+    public void EndYield(NodeId from, ReadOnlySpan<byte> key)
+    {
+        if (_table.Find(key, KeyHash.Of(key)) is { Stage: Stage.Yielding } proposer && proposer.Awaited == from)
+        {
+            // The entry of the turn can have timed out.
+            if (proposer.Pending is [{ Wish: PeerWish.Turn } first, ..] && first.Id.Node == from)
+            {
+                proposer.RemoveAt(0);
+            }
+
+            _table.Proceed(proposer);
         }
     }
 
@@ -108,7 +127,7 @@ internal sealed class ChangeRounds
     /// <summary>Answers a peer that lacks the base for a forwarded change.</summary>
     public void ForwardWhole(NodeId to, ReadOnlySpan<byte> key, ulong sequence)
     {
-        if (_table.Find(key, KeyHash.Of(key)) is { Stage: Stage.Forwarding } proposer && proposer.ForwardedTo == to)
+        if (_table.Find(key, KeyHash.Of(key)) is { Stage: Stage.Forwarding } proposer && proposer.Awaited == to)
         {
             _forwarding.ForwardWhole(proposer, sequence);
         }
@@ -118,7 +137,7 @@ internal sealed class ChangeRounds
     public void TakeOutcome(
         NodeId from, ulong ticket, ulong sequence, ChangeStatus status, ReadOnlyMemory<byte> outcome)
     {
-        if (_table.Find(ticket) is { Stage: Stage.Forwarding } key && key.ForwardedTo == from
+        if (_table.Find(ticket) is { Stage: Stage.Forwarding } key && key.Awaited == from
             && _forwarding.TakeOutcome(key, sequence, status, outcome))
         {
             _table.Proceed(key);
@@ -126,7 +145,7 @@ internal sealed class ChangeRounds
     }
 
     /// <summary>
-    /// Takes back the changes that were forwarded to a peer which does not answer. This node proposes them itself.
+    /// Stops waiting for a peer that does not answer. This node proposes the changes that it has forwarded to it.
     /// </summary>
     public void TakeBack(NodeId peer) => _table.TakeBack(peer);
 

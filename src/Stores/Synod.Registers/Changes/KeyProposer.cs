@@ -25,16 +25,19 @@ internal enum Stage : byte
     /// <summary>For the end of the random wait after a refusal.</summary>
     BackingOff,
 
-    /// <summary>For the Accept of another node, to which this node has just promised.</summary>
+    /// <summary>For the end of the turn that this node has granted.</summary>
     Yielding,
+
+    /// <summary>For a turn from the owner.</summary>
+    AwaitingTurn,
 
     /// <summary>For the outcomes of changes that another node proposes.</summary>
     Forwarding,
 }
 
 /// <summary>
-/// Proposes the changes of one register. It runs one round at a time. All changes that are pending when a round begins
-/// share that round.
+/// Proposes the changes of one register. It runs one round at a time, which the pending changes share. At the owner of
+/// a contended key, they are the queue of that key.
 /// </summary>
 internal sealed class KeyProposer(
     Configuration configuration, RegisterOptions options, ExpiryClock expiries) : Attempt, IKeyEntry<KeyProposer>
@@ -65,9 +68,6 @@ internal sealed class KeyProposer(
     /// <summary>Whether only repairs wait.</summary>
     public bool IsRepair => _pending.TrueForAll(static change => change.IsRepair);
 
-    /// <summary>Whether only reads wait that need no round of this node.</summary>
-    public bool MayReadAgain => _pending.TrueForAll(static change => change.MayReadAgain);
-
     public RepairPromises Repair { get; } = new(configuration);
 
     /// <summary>What it waits for.</summary>
@@ -79,8 +79,11 @@ internal sealed class KeyProposer(
     /// <summary>Whether the last attempt was refused, which means that another node changes the register too.</summary>
     public bool WasRefused { get; set; }
 
-    /// <summary>How often the next round has waited for that of another node.</summary>
-    public int Yields { get; set; }
+    /// <summary>The owner that has granted the current round as a turn, or none.</summary>
+    public NodeId TurnFrom { get; set; }
+
+    /// <summary>The node whose blocked request the current round moves up to the first place, or none.</summary>
+    public NodeId CallsNext { get; set; }
 
     /// <summary>The Accept of the current round, to send it again.</summary>
     public Accept Accept { get; private set; }
@@ -108,10 +111,14 @@ internal sealed class KeyProposer(
     /// <summary>See <see cref="RegisterMemory.Reserve"/>.</summary>
     public int ReservedBytes { get; set; }
 
-    /// <summary>The node to which changes were forwarded.</summary>
-    public NodeId ForwardedTo { get; set; }
+    /// <summary>The peer that this node waits for while it has no round, or none.</summary>
+    public NodeId Awaited
+    {
+        get => Stage is Stage.Forwarding or Stage.AwaitingTurn or Stage.Yielding ? field : NodeId.None;
+        private set;
+    }
 
-    /// <summary>When the changes were forwarded, or the ballot was given up.</summary>
+    /// <summary>Since when it waits for that peer.</summary>
     public Instant WaitsSince { get; set; }
 
     /// <summary>Whether a pending change still waits for the answer of the other node.</summary>
@@ -127,14 +134,26 @@ internal sealed class KeyProposer(
     public void Begin(ReadOnlyMemory<byte> key, ulong hash)
     {
         (Key, Hash) = (key, hash);
-        (Stage, IsQueued, WasRefused, InRound, ForwardedTo) = (Stage.Idle, false, false, 0, NodeId.None);
-        Yields = 0;
+        (Stage, IsQueued, WasRefused, InRound) = (Stage.Idle, false, false, 0);
+        CallsNext = NodeId.None;
         Backoff.Reset();
         Ages.Clear();
     }
 
     /// <summary>Adds a pending change.</summary>
     public void Add(in PendingChange change) => _pending.Add(change);
+
+    /// <summary>Whether a peer has put an entry into this queue.</summary>
+    public bool HasEntryOf(NodeId peer) => _pending.Exists(change => change.Id.Node == peer);
+
+    /// <summary>Leaves the next step to a peer.</summary>
+    public void Await(Stage stage, NodeId peer, Instant now)
+    {
+        Stage = stage;
+        Awaited = peer;
+        WaitsSince = now;
+        InRound = 0;
+    }
 
     /// <summary>Begins phase 1 for the changes that are pending now.</summary>
     public Prepare Prepare(Ballot ballot)

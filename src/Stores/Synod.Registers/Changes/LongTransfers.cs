@@ -6,7 +6,7 @@ namespace Synod.Registers.Changes;
 
 /// <summary>
 /// Gives the changes of a long register time on a slow link. A change can wait for several transfers in a row: its way
-/// to the preferred node, the round of another change, and its own. <see cref="LinkDelay.Progress"/> covers only one.
+/// to the owner, the round of another change, and its own. <see cref="LinkDelay.Progress"/> covers only one.
 /// </summary>
 internal static class LongTransfers
 {
@@ -18,7 +18,8 @@ internal static class LongTransfers
 
     /// <summary>Whether the register or its first change is long.</summary>
     public static bool AreNeeded(RegisterContext context, KeyProposer key) =>
-        context.Acceptor.LengthOf(key.Key.Span) > ShortBytesMax || key.Pending[0].Change.Length > ShortBytesMax;
+        context.Acceptor.LengthOf(key.Key.Span) > ShortBytesMax
+        || key.Pending is [{ Change.Length: > ShortBytesMax }, ..];
 
     /// <summary>Renews the deadlines of the changes while late bytes arrive. Transactions have their own.</summary>
     public static void Prolong(RegisterContext context, KeyProposer key)

@@ -29,7 +29,7 @@ internal enum ChangeStatus : byte
 
     /// <summary>
     /// The node that forwarded the change must propose it itself, and it may have happened. The receiver has no room,
-    /// was outbid by that node, or finds no earlier change of that node in the register.
+    /// cannot interpret it, or finds no earlier change of that node in the register.
     /// </summary>
     Declined = 5,
 
@@ -37,20 +37,38 @@ internal enum ChangeStatus : byte
     OutcomeRemoved = 6,
 
     /// <summary>
-    /// It did not happen: a transaction holds the register, and the outcome names it. An empty outcome means that it is
-    /// the turn of another node, and a single zero that the proposer does not know the time of day yet.
+    /// It did not happen: a transaction holds the register, and the outcome names it. An empty outcome means that an
+    /// older request is first, and a single zero that the proposer does not know the time of day yet.
     /// </summary>
     Blocked = 7,
 }
 
-/// <summary>Something that waits for a round of a register: a change, a read that writes back, or an expiry.</summary>
+/// <summary>What a peer waits for in the queue of a key, other than the outcome of a change.</summary>
+internal enum PeerWish : byte
+{
+    None,
+
+    /// <summary>A round of its own.</summary>
+    Turn,
+
+    /// <summary>For a read: the ballot that the next round chooses.</summary>
+    Ballot,
+
+    /// <summary>That ballot with its value.</summary>
+    Value,
+}
+
+/// <summary>An entry of a key's queue: a change, a read, an expiry, or the turn of another node.</summary>
 internal struct PendingChange
 {
     /// <summary>The request; null for a forwarded change, and for a round that only makes all acceptors equal.</summary>
     public RegisterRequest? Request;
 
-    /// <summary>Whether it is a read that has met no writer, so that the round of any node would serve it.</summary>
-    public bool MayReadAgain;
+    /// <summary>What the node of <see cref="Id"/> waits for.</summary>
+    public PeerWish Wish;
+
+    /// <summary>See <see cref="RegisterRequest.Arrival"/>; on the clock of this node.</summary>
+    public Instant Arrival;
 
     /// <summary>The bytes of the change.</summary>
     public ReadOnlyMemory<byte> Change;
@@ -58,7 +76,7 @@ internal struct PendingChange
     /// <summary>Whether these bytes are a step of a transaction.</summary>
     public bool IsStep;
 
-    /// <summary>The id of the change. The sequence is 0 for a read and for an expiry.</summary>
+    /// <summary>The id of the change. The sequence is 0 for any other entry.</summary>
     public ChangeId Id;
 
     /// <summary>
@@ -120,7 +138,7 @@ internal struct PendingChange
 
     /// <summary>
     /// Makes it a new change, because a chosen value has overtaken it. It can be forwarded again: on a busy key, the
-    /// preferred node would outbid nearly every round of this node.
+    /// owner would outbid nearly every round of this node.
     /// </summary>
     public void Renumber(BallotSource ballots)
     {

@@ -2,7 +2,7 @@ using Synod.Paxos;
 using Synod.Paxos.Registers;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
-using Synod.Registers.Requests;
+using Synod.Registers.Queues;
 
 namespace Synod.Registers.Changes;
 
@@ -12,12 +12,12 @@ namespace Synod.Registers.Changes;
 /// </summary>
 internal sealed class RoundPhases(
     RegisterContext context, RoundTable table, ChangeApplication application, ChangeForwarding forwarding,
-    ChangeEndings endings, RoundKinds kinds, Action<ReadRequest, ulong> readAgain)
+    ChangeEndings endings, RoundKinds kinds, KeyTurns turns)
 {
     private readonly record struct OwnReply(ulong After, ulong Ticket, Reply Reply);
 
-    /// <summary>One wait for the next Prepare of a refused peer, and one for its Accept.</summary>
-    private const int YieldsMax = 2;
+    /// <summary>The limits of the back-off suit round trips up to this length. It grows with longer ones.</summary>
+    private static readonly TimeSpan BackoffRoundTrip = TimeSpan.FromMilliseconds(20);
 
     private readonly PreparedBallots _prepared = new(context.Self, context.Incarnation);
 
@@ -46,52 +46,28 @@ internal sealed class RoundPhases(
         table.Queue(key);
     }
 
-    /// <summary>Begins the next round of a register, unless another node should propose its changes.</summary>
+    /// <summary>Begins the next round of a register, unless another node is to act first.</summary>
     public void Begin(KeyProposer key, ulong persistedUpTo)
     {
         context.Memory.Reserve(key, 0);
         var state = context.Acceptor.Peek(key.Key.Span);
         key.Horizon = HorizonRule.OfPromise(state.AcceptedBallot, context.Horizons.State.Own);
-        if (forwarding.TryForward(key, state))
+        if (turns.TryGrant(key, state.Promised))
         {
-            table.Wait(key, context.Options.ForwardPatience);
+            table.Wait(key, context.Silence.CheckEvery);
         }
-        else if (key.WasRefused && forwarding.YieldsToRival(key, state))
+        else if (key.Pending.Length == 0)
         {
-            key.Stage = Stage.BackingOff;
-            table.Wait(key, context.Options.RefusalPatience);
+            table.Release(key);
         }
-        else if (key.Yields < YieldsMax && context.PeerRounds.Contains(context.Now, key.Hash))
+        else if (forwarding.OwnerOf(key, state) is var owner && owner != context.Self
+            && (forwarding.TryForward(key, state, owner) || turns.TryAsk(key, owner)))
         {
-            // Otherwise the node of a busy key would outbid each round of another node, whose back-off then grows.
-            key.Stage = Stage.Yielding;
-            key.Yields++;
-            table.Wait(key, context.PeerRounds.RestOf(context.Now, key.Hash));
-        }
-        else if (key.WasRefused && state.Promised > key.Proposer.Ballot && key.MayReadAgain)
-        {
-            ReturnReads(key);
+            table.Wait(key, context.Silence.CheckEvery);
         }
         else
         {
-            key.Yields = 0;
             BeginOwnRound(key, persistedUpTo);
-        }
-    }
-
-    /// <summary>
-    /// Another node has begun a round since the refused one, and it serves the readers of all nodes. If each insisted
-    /// on its own, they would outbid each other, and their incomplete rounds would make further readers write back.
-    /// </summary>
-    private void ReturnReads(KeyProposer key)
-    {
-        var reads = key.Pending.ToArray();
-        var hash = key.Hash;
-        table.Release(key);
-        foreach (var read in reads)
-        {
-            read.Request!.Deadline = read.Deadline;
-            readAgain((ReadRequest)read.Request, hash);
         }
     }
 
@@ -103,7 +79,7 @@ internal sealed class RoundPhases(
         {
             Prepare(key, state, persistedUpTo, mayBeConditional: false);
         }
-        else if (_prepared.TryTake(key.Hash, state))
+        else if (_prepared.TryTake(key.Hash, state) && key.TurnFrom == NodeId.None)
         {
             context.Counters.RoundsPrepared++;
             key.WasRefused = false;
@@ -135,7 +111,7 @@ internal sealed class RoundPhases(
         {
             Propose(key); // With flexible quorums, one promise can be enough.
         }
-        else if (key.Proposer.LacksOnePromise && application.Apply(context.Now, key) is { } value)
+        else if (key.Proposer.LacksOnePromise && Apply(key) is { } value)
         {
             context.Counters.ConditionalAccepts++;
             context.Memory.Reserve(key, Math.Max(0, value.Length - (state.AcceptedValue?.Length ?? 0)));
@@ -166,7 +142,7 @@ internal sealed class RoundPhases(
 
     public void Propose(KeyProposer key)
     {
-        var value = application.Apply(context.Now, key);
+        var value = Apply(key);
         if (value is not { } next)
         {
             // A quorum has just promised to refuse all lower ballots, and it has no value. So the register is empty,
@@ -196,6 +172,9 @@ internal sealed class RoundPhases(
         }
     }
 
+    private Value? Apply(KeyProposer key) =>
+        application.Apply(context.Now, key, isContended: context.Collisions.Contains(context.Now, key.Hash));
+
     private void AcceptOwn(KeyProposer key)
     {
         Check.That(context.Acceptor.TryStep(key.Key.Span, key.Hash, key.Accept, out var reply, patch: key.Patch));
@@ -221,6 +200,10 @@ internal sealed class RoundPhases(
         else if (reply.Kind == ReplyKind.Promise)
         {
             kinds.Of(key).Promised(key, reply);
+        }
+        else if (!key.IsRepair && HasRival(key))
+        {
+            context.NoteRefusal(key.Hash, context.Self, reply.Promised);
         }
         switch (proposer.Step(reply))
         {
@@ -255,25 +238,36 @@ internal sealed class RoundPhases(
         return true;
     }
 
+    /// <summary>Whether a peer's client uses the key. A repair can cause a refusal too, but it gives way.</summary>
+    private bool HasRival(KeyProposer key) =>
+        context.PeerChanges.Contains(context.Now, key.Hash) || context.PeerPrepares.Contains(context.Now, key.Hash);
+
     /// <summary>Whether a refused attempt could only succeed with a peer that is silent or cut off.</summary>
     private bool IsHopeless(KeyProposer key) =>
         key.Stage is Stage.Preparing or Stage.Proposing && !key.Proposer.CanSucceedWith(context.Peers.Answering);
 
-    /// <summary>Gives the ballot up, and tries again with a higher one after a random time.</summary>
+    /// <summary>
+    /// Gives the ballot up. The next attempt begins after a random time, because two nodes can both take themselves for
+    /// the owner.
+    /// </summary>
     public void BackOff(KeyProposer key)
     {
         context.Counters.Refusals++;
         key.WasRefused = true;
         key.Proposer.Abandon();
-        (key.Stage, key.WaitsSince) = (Stage.BackingOff, context.Now);
+        key.Stage = Stage.BackingOff;
+        turns.End(key);
         var draw = context.Draws.Next();
-        table.Wait(key, key.Backoff.Next(draw) + kinds.Of(key).YieldOf(key, draw));
+        var scale = Math.Max(1, context.NearestRoundTrip() / BackoffRoundTrip);
+        table.Wait(key, (key.Backoff.Next(draw) * scale) + kinds.Of(key).YieldOf(key, draw));
     }
 
     /// <summary>Answers the requests of a completed round, and begins the next round.</summary>
     private void EndRound(KeyProposer key)
     {
+        context.QuorumSeenAt = context.Now;
         endings.End(key);
+        turns.CallNext(key);
         table.Proceed(key);
     }
 

@@ -1,10 +1,11 @@
 using Synod.Paxos;
 using Synod.Registers.Core;
+using Synod.Registers.Queues;
 
 namespace Synod.Registers.Changes;
 
 /// <summary>The registers with a change in progress, their timers, and those whose next round is due.</summary>
-internal sealed class RoundTable(RegisterContext context)
+internal sealed class RoundTable(RegisterContext context, KeyTurns turns)
 {
     private readonly KeyTable<KeyProposer> _keys = new();
     private readonly Queue<KeyProposer> _ready = new();
@@ -35,7 +36,9 @@ internal sealed class RoundTable(RegisterContext context)
             Queue(proposer);
         }
         proposer.Add(change);
-        if (proposer.Stage == Stage.Idle)
+        var takesThisNodeForOwner = proposer.Stage is Stage.Forwarding or Stage.AwaitingTurn
+            && change.Id.Node == proposer.Awaited;
+        if (proposer.Stage == Stage.Idle || takesThisNodeForOwner)
         {
             Queue(proposer);
         }
@@ -75,7 +78,7 @@ internal sealed class RoundTable(RegisterContext context)
     {
         foreach (var key in Attempts.Active)
         {
-            if (key.Stage == Stage.Forwarding && key.ForwardedTo == peer)
+            if (key.Awaited == peer)
             {
                 Queue(key);
             }
@@ -85,6 +88,7 @@ internal sealed class RoundTable(RegisterContext context)
     /// <summary>A round has succeeded. The next one follows if further changes wait.</summary>
     public void Proceed(KeyProposer key)
     {
+        turns.End(key);
         key.Backoff.Reset();
         key.WasRefused = false;
         if (key.Pending.Length > 0)
@@ -99,6 +103,7 @@ internal sealed class RoundTable(RegisterContext context)
 
     public void Release(KeyProposer key)
     {
+        turns.End(key);
         context.Memory.Reserve(key, 0);
         _keys.Remove(key);
         key.End();

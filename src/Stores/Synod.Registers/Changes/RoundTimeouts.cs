@@ -8,9 +8,6 @@ internal sealed class RoundTimeouts(
     RegisterContext context, RoundTable table, RoundPhases phases, ChangeForwarding forwarding, ChangeEndings endings,
     RoundKinds kinds)
 {
-    /// <summary>The first check often comes just too early. A whole further wait would double the pause.</summary>
-    private const int ChecksPerPatience = 5;
-
     /// <summary>Continues an attempt that got no answer in time, or whose waiting time is over.</summary>
     public void Continue(KeyProposer key)
     {
@@ -18,10 +15,6 @@ internal sealed class RoundTimeouts(
         if (endings.GiveUpOverdue(key) && key.Stage == Stage.Proposing)
         {
             phases.Restart(key); // The proposed value contains a change whose request has timed out.
-        }
-        if (key.Stage == Stage.BackingOff)
-        {
-            forwarding.ReturnToRival(key);
         }
         if (key.Pending.Length == 0)
         {
@@ -50,12 +43,12 @@ internal sealed class RoundTimeouts(
             case Stage.Forwarding when !key.AwaitsOutcomes:
                 table.Queue(key); // The forwarded changes have timed out.
                 break;
-            case Stage.Forwarding when forwarding.IsWorthWaiting(key):
-                table.Wait(key, context.Options.ForwardPatience / ChecksPerPatience);
+            case Stage.Forwarding or Stage.AwaitingTurn or Stage.Yielding when forwarding.IsWorthWaiting(key):
+                table.Wait(key, context.Silence.CheckEvery);
                 break;
-            case Stage.Forwarding:
-                context.Peers.MarkSilent(key.ForwardedTo);
-                table.TakeBack(key.ForwardedTo);
+            case Stage.Forwarding or Stage.AwaitingTurn or Stage.Yielding:
+                context.Peers.MarkSilent(key.Awaited);
+                table.TakeBack(key.Awaited);
                 break;
             default:
                 table.Queue(key);

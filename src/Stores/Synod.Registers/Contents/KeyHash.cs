@@ -3,8 +3,7 @@ using Synod.Paxos;
 
 namespace Synod.Registers.Contents;
 
-/// <summary>The hash of a key. It is the same on every node, because it also selects the key's preferred
-/// node.</summary>
+/// <summary>The hash of a key. It is the same on every node, because it also selects the key's owner.</summary>
 internal static class KeyHash
 {
     /// <summary>The hash of a key.</summary>

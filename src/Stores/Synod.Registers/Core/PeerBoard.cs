@@ -3,8 +3,8 @@ using Synod.Paxos;
 
 namespace Synod.Registers.Core;
 
-/// <summary>Which voters can be reached, and which of them is the preferred node of a key.</summary>
-internal sealed class PeerBoard(NodeId self, Configuration configuration, Configuration members)
+/// <summary>Which voters can be reached.</summary>
+internal sealed class PeerBoard(NodeId self, Configuration configuration)
 {
     private readonly bool[] _isUp = new bool[configuration.Voters.Count];
     private readonly bool[] _isSilent = new bool[configuration.Voters.Count];
@@ -66,7 +66,7 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
     }
 
     /// <summary>
-    /// Records that a peer has not answered in time. It is not a preferred node until it sends something.
+    /// Records that a peer has not answered in time. It owns no key until it sends something.
     /// </summary>
     public void MarkSilent(NodeId peer) => _isSilent[configuration.PlaceOf(peer)] = true;
 
@@ -118,29 +118,4 @@ internal sealed class PeerBoard(NodeId self, Configuration configuration, Config
 
     /// <summary>Records the voters that have completed a read or a repair. Later ones ask them first.</summary>
     public void Prefer(MemberSet answered) => _preferred = answered;
-
-    /// <summary>
-    /// The node that should propose the changes of a key while several nodes change it (rendezvous hashing, Thaler and
-    /// Ravishankar 1998). If it fails, its keys are spread over all others. Nodes may disagree about the preferred
-    /// node. This is safe, but their ballots then compete.
-    /// </summary>
-    public NodeId PreferredFor(ulong hash)
-    {
-        var (preferred, highest) = (self, 0UL);
-        for (var place = 0; place < _isUp.Length; place++)
-        {
-            var node = configuration.Voters[place];
-            var weight = WeightOf(node, hash);
-            if ((node == self || (_isUp[place] && !_isSilent[place])) && weight >= highest && members.IsVoter(node))
-            {
-                (preferred, highest) = (node, weight);
-            }
-        }
-        return preferred;
-    }
-
-    /// <summary>Two nodes agree about this, whatever they know of the others.</summary>
-    public bool IsPreferredToSelf(NodeId peer, ulong hash) => WeightOf(peer, hash) > WeightOf(self, hash);
-
-    public static ulong WeightOf(NodeId node, ulong hash) => SplitMix64.Mix(hash ^ node.Number);
 }

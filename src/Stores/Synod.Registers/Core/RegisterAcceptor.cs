@@ -341,7 +341,7 @@ internal sealed class RegisterAcceptor(
             records.Add(key, hash, next, holdsBase ? patch : null);
             if (Transactions is { HasBlocked: true })
             {
-                Transactions.Accepted(hash, _content.Transactions);
+                Transactions.Accepted(key, hash, _content.Transactions);
             }
             // A tombstone without a change is no deletion. It mostly replaces a value whose removal a voter has missed.
             var removeAfter = head.KeptBytes == 0 ? SecondWait : options.RemoveAfter;

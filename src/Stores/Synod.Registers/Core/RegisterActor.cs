@@ -7,6 +7,7 @@ using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
+using Synod.Registers.Queues;
 using Synod.Registers.Reads;
 using Synod.Registers.Repair;
 using Synod.Registers.Requests;
@@ -46,11 +47,15 @@ internal sealed class RegisterActor
     public RegisterActor(RegisterContext context, IChangeFunction function, RescanProgress progress)
     {
         _context = context;
+        var places = new WaitingPlaces(
+            context.Options.ForwardPatience, node => context.Owners.TimeOfRequest(node, context.Self),
+            (node, since) => node != context.Self
+                && context.Silence.IsSilent(node, since, context.Options.ResendAfter));
         var application = new ChangeApplication(
             context.Options, context.Members, function, context.Expiries, context.Ballots, context.Memory,
-            new WaitingNodes(context.Self, context.Peers), context.Horizons, context.Watches);
+            places, context.Horizons, context.Watches);
         context.Horizons.KeepOnly(context.Configuration);
-        _rounds = new ChangeRounds(context, application, ReadAgain);
+        _rounds = new ChangeRounds(context, application);
         _reads = new ReadExchange(context, application, _rounds);
         _scans = new ScanExchange(context, _reads);
         _removal = new TombstoneRemoval(context, _rounds);
@@ -76,6 +81,7 @@ internal sealed class RegisterActor
     {
         _context.Peers.SetLink(link);
         _context.Memory.SetLink(link);
+        _context.Owners.SetLink(link.From);
         if (link.Kind == PeerEventKind.LinkUp)
         {
             _rounds.DiscardPrepared(); // The peer may have restarted. Then it refuses these ballots.
@@ -103,6 +109,7 @@ internal sealed class RegisterActor
     /// <summary>Starts a client's request.</summary>
     public void Take(RegisterRequest request)
     {
+        request.Arrival ??= _context.Now;
         switch (request)
         {
             case ChangeRequest change:
@@ -114,6 +121,7 @@ internal sealed class RegisterActor
                     Change = change.Change,
                     Id = new ChangeId(_context.Self, _context.Incarnation, sequence),
                     IsStep = change.IsOfTransaction,
+                    Arrival = request.Arrival.Value,
                     RisesBefore = _context.Horizons.Rises,
                     Deadline = change.Deadline ?? _context.Now + _context.Options.TimeoutOf(change),
                 });
@@ -123,7 +131,7 @@ internal sealed class RegisterActor
                 break;
             case ReadRequest read:
                 var hash = KeyHash.Of(read.Key.Span);
-                if (read is WatchRequest { Blockage: null } watch)
+                if (read is WatchRequest { AwaitedTransaction: null } watch)
                 {
                     _context.Watches.Add(hash, watch, _context.Horizons.Rises);
                 }
@@ -179,6 +187,7 @@ internal sealed class RegisterActor
             Expire();
         }
         _context.Memory.Turn();
+        _context.Owners.Turn();
         if (_context.Horizons.TryTakeRaised())
         {
             MessageWriter.Horizons(_context.Outbox.Begin(), _context.Horizons.State);
@@ -215,10 +224,8 @@ internal sealed class RegisterActor
         _rounds.Stop();
     }
 
-    private void ReadAgain(ReadRequest read, ulong hash) => _reads.Add(read, hash);
-
     /// <summary>
-    /// Proposes the removal of registers that have expired. The preferred node of a key does so first. The other nodes
+    /// Proposes the removal of registers that have expired. The owner of a key does so first. The other nodes
     /// follow if the register still exists later.
     /// </summary>
     private void Expire()
@@ -226,7 +233,7 @@ internal sealed class RegisterActor
         while (_removals < RemovalsMax && _context.Expiries.TryTakeExpired(
             _context.Now, ExpiryRetry, out var key, out var hash, out var isFirst))
         {
-            if (!isFirst || _context.Peers.PreferredFor(hash) == _context.Self)
+            if (!isFirst || _context.Owners.Of(hash) == _context.Self)
             {
                 BeginRound(key, hash);
             }

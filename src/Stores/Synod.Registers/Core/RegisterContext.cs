@@ -1,10 +1,11 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Paxos.Registers;
-using Synod.Registers.Changes;
+using Synod.Registers.Contents;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Messages;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 using Synod.Registers.Transactions;
 
@@ -38,20 +39,30 @@ internal sealed record RegisterContext(
     public uint Incarnation { get; } = Configuration.IncarnationOf(Self);
 
     /// <summary>Which voters can be reached.</summary>
-    public PeerBoard Peers { get; } = new(Self, Configuration, Members);
+    public PeerBoard Peers { get; } = new(Self, Configuration);
 
     /// <summary>The places of the other voters.</summary>
     public MemberSet Others { get; } = MemberSet.Empty.With(Configuration.PlaceOf(Self))
         .ComplementIn(MemberSet.First(Configuration.Voters.Count));
 
     /// <summary>The registers that other nodes have just changed.</summary>
-    public RecentPeerChanges PeerChanges { get; } = new();
+    public RecentKeys PeerChanges { get; } = new(Options.ForwardPatienceMax);
 
-    /// <summary>The registers for which another node has this node's promise, and will soon send its Accept.</summary>
-    public RecentPeerChanges PeerRounds { get; } = new();
+    /// <summary>The registers in which other nodes have just begun a round that is no repair.</summary>
+    public RecentKeys PeerPrepares { get; } = new(Options.ForwardPatienceMax);
+
+    /// <summary>The registers in which the rounds of two nodes have met. Their rounds now need a turn.</summary>
+    public RecentKeys Collisions { get; } = new(Options.RequestTimeout);
+
+    public KeyOwners Owners => field ??= new(this);
+
+    public PeerSilence Silence => field ??= new(this);
 
     /// <inheritdoc cref="RegisterEnvironment.IsGateOpen"/>
     public required Func<bool> IsGateOpen { get; init; }
+
+    /// <summary>When a quorum has last completed a request of this node.</summary>
+    public Instant? QuorumSeenAt { get; set; }
 
     /// <summary>What replaces the tombstones that were removed without an absent voter.</summary>
     public Horizons Horizons => Acceptor.Horizons;
@@ -80,6 +91,32 @@ internal sealed record RegisterContext(
     /// <summary>Whether a deadline has passed. It does not count the time in which late bytes have arrived.</summary>
     public bool IsOver(Instant deadline, PeerLane lane = PeerLane.Data) =>
         deadline <= Now && deadline + ProgressOf(Others, lane) <= Now;
+
+    /// <summary>An acceptor has refused a round. That is a collision if another voter is the reason.</summary>
+    public void NoteRefusal(ulong hash, NodeId proposer, Ballot promised)
+    {
+        if (promised.Node != proposer && Configuration.IsVoter(promised.Node))
+        {
+            Collisions.Add(Now, hash);
+        }
+    }
+
+    /// <summary>Why a request has timed out. While a quorum serves others, it has only waited for them.</summary>
+    public RegisterFailure TimeoutOf(RegisterRequest request)
+    {
+        var keys = request switch
+        {
+            ChangeRequest change => [change.Key],
+            ReadRequest read => [read.Key],
+            _ => ((TransactionRequest)request).Keys,
+        };
+        var hasQuorum = Now - QuorumSeenAt < Options.TimeoutOf(request) / 2
+            || keys.Any(key => PeerChanges.Contains(Now, KeyHash.Of(key.Span)));
+        return hasQuorum ? RegisterFailure.TooManyRequests : RegisterFailure.NoQuorum;
+    }
+
+    /// <summary>The delay of the data lane to a voter; none for this node.</summary>
+    public LinkDelay DelayOf(NodeId voter) => voter == Self ? default : Links.DelayOf(voter, PeerLane.Data);
 
     /// <summary>The round trip to the nearest connected voter. Under load many reads ask, so it is cached.</summary>
     public TimeSpan NearestRoundTrip()

@@ -100,11 +100,8 @@ internal sealed class RegisterMemory(RegisterContext context)
         }
     }
 
-    /// <summary>
-    /// Sends the next reports so soon that no peer takes this node for silent. They are the shortest message that needs
-    /// no answer, and that the releases know.
-    /// </summary>
-    public void ReportSoon() => Next = Instant.Min(Next, context.Now + (context.Options.ResendAfter / 4));
+    /// <summary>Asks a voter for its limit. This is the shortest question that every release answers at once.</summary>
+    public void Ask(NodeId peer) => Report(context.Configuration.PlaceOf(peer), asks: true);
 
     public void SetLink(in PeerEvent link)
     {

@@ -47,9 +47,9 @@ internal sealed class TombstoneRemoval
         _missing.Turn();
         while (CanBegin && _context.Acceptor.Tombstones.TryTake(_context.Now, out var register))
         {
-            // The preferred node of the key removes the register. If that node has missed the deletion, the other nodes
+            // The owner of the key removes the register. If that node has missed the deletion, the other nodes
             // follow.
-            if (register.Tries == 0 && _context.Peers.PreferredFor(register.Hash) != _context.Self)
+            if (register.Tries == 0 && _context.Owners.Of(register.Hash) != _context.Self)
             {
                 Postpone(register);
             }

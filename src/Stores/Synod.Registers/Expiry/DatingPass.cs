@@ -44,7 +44,7 @@ internal sealed class DatingPass(RegisterContext context)
             return;
         }
         var undated = context.Expiries.Entries.Where(static entry => entry.LacksDate).ToList();
-        _left = new(undated.Where(entry => _followsPass || context.Peers.PreferredFor(entry.Hash) == context.Self));
+        _left = new(undated.Where(entry => _followsPass || context.Owners.Of(entry.Hash) == context.Self));
         _followsPass = undated.Count > 0;
         context.Expiries.MayLackDates = undated.Count > 0;
     }

@@ -1,6 +1,7 @@
 using Synod.Contracts;
 using Synod.Paxos;
 using Synod.Registers.Core;
+using Synod.Registers.Queues;
 
 namespace Synod.Registers.Membership;
 
@@ -65,5 +66,5 @@ internal sealed class RescanDuty(RegisterContext context)
 
     /// <summary>An old voter comes first, because it can send its registers in pages.</summary>
     private (bool WasVoter, ulong Weight) RankOf(NodeId node) =>
-        (context.WasVoter(node), PeerBoard.WeightOf(node, Hash));
+        (context.WasVoter(node), KeyOwners.WeightOf(node, Hash));
 }

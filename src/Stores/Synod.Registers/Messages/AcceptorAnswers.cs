@@ -14,11 +14,9 @@ namespace Synod.Registers.Messages;
 /// malformed message.
 /// </summary>
 /// <param name="context">The objects that the parts of the actor share.</param>
-/// <param name="rounds">The rounds of this node, which can wait for the Accept of a peer.</param>
 /// <param name="rescan">Learns how far the repair of a peer has come.</param>
 /// <param name="isPossible">Whether the round of a ballot is plausible.</param>
-internal sealed class AcceptorAnswers(
-    RegisterContext context, ChangeRounds rounds, RegisterRescan rescan, Func<Ballot, bool> isPossible)
+internal sealed class AcceptorAnswers(RegisterContext context, RegisterRescan rescan, Func<Ballot, bool> isPossible)
 {
     public bool TryPrepare(
         NodeId from, PeerLane lane, ulong ticket, Ballot ballot, MessageKind kind, ref ByteReader reader)
@@ -43,11 +41,12 @@ internal sealed class AcceptorAnswers(
         }
         var hash = KeyHash.Of(key);
         context.Outbox.Send(from, context.RecordOfPromise(hash), lane);
-        if (lane != RepairRound.OwnLane && ShouldYieldAfter(reply)) // A repair gives way to clients.
+        if (lane != RepairRound.OwnLane)
         {
-            var roundTrip = context.Links.DelayOf(from, lane).RoundTrip;
-            context.PeerRounds.Add(hash, context.Now + context.Options.RefusalPatience + roundTrip);
+            context.PeerPrepares.Add(context.Now, hash);
         }
+
+        NoteCollision(from, lane, hash, reply);
         return true;
     }
 
@@ -88,26 +87,27 @@ internal sealed class AcceptorAnswers(
             MessageWriter.ConditionHolds(context.Outbox, ticket, ballot);
             context.Outbox.Send(from, Math.Max(context.Ballots.Record, recordOfFormerValue));
         }
-        if (lane != RepairRound.OwnLane) // A repair is no reason to forward the next change.
+        // A repair is no reason to forward the next change, and a repeated Accept shows no progress.
+        if (lane != RepairRound.OwnLane && context.Acceptor.RecordOf(hash) != recordOfFormerValue)
         {
-            // The time exceeds a slow round, so that a busy register stays known between its rounds.
-            context.PeerChanges.Add(hash, context.Now + context.Options.ForwardPatienceMax);
+            context.PeerChanges.Add(context.Now, hash);
         }
-        if (reply.Kind == ReplyKind.Accepted && context.PeerRounds.Contains(context.Now, hash))
-        {
-            context.PeerRounds.Remove(hash);
-            rounds.EndYield(key, hash);
-        }
+
+        NoteCollision(from, lane, hash, reply);
         MessageWriter.Reply(context.Outbox, ticket, reply, Ballot.None);
         context.Outbox.Send(from, context.Acceptor.RecordOf(hash), lane);
         return true;
     }
 
     /// <summary>
-    /// A round of an empty register can end without an Accept, so its promise is no reason to wait. A peer that this
-    /// node has outbid needs a pause, because its next ballot would otherwise be too low again when it arrives.
+    /// The node that has outbid a peer must learn of it too. Otherwise it would go on outbidding the owner. A repair
+    /// gives way to clients by itself.
     /// </summary>
-    private bool ShouldYieldAfter(in Reply reply) =>
-        reply is { Kind: ReplyKind.Promise, AcceptedBallot.IsNone: false }
-        || (reply.Kind == ReplyKind.Nack && reply.Promised.Node == context.Self);
+    private void NoteCollision(NodeId from, PeerLane lane, ulong hash, in Reply reply)
+    {
+        if (reply.Kind == ReplyKind.Nack && lane != RepairRound.OwnLane)
+        {
+            context.NoteRefusal(hash, from, reply.Promised);
+        }
+    }
 }

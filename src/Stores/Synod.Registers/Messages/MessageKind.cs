@@ -27,7 +27,7 @@ internal enum MessageKind : byte
     /// <summary>The answer to a Query.</summary>
     Report = 7,
 
-    /// <summary>A client's change, for the key's preferred node.</summary>
+    /// <summary>A client's change, for the key's owner.</summary>
     Forward = 8,
 
     /// <summary>The outcome of a forwarded change.</summary>
@@ -140,6 +140,21 @@ internal enum MessageKind : byte
 
     /// <summary>Phase 2b for that page.</summary>
     PageAccepted = 57,
+
+    /// <summary>From format 9: how well the sender is placed to own keys.</summary>
+    Standing = 64,
+
+    /// <summary>From format 9: asks for a turn, grants it or ends it; see <see cref="Queues.TurnStep"/>.</summary>
+    Turn = 65,
+
+    /// <summary>From format 9: how long the request of the next message, a forwarded change, has waited.</summary>
+    Waited = 66,
+
+    /// <summary>From format 9: a read for the queue of the key's owner.</summary>
+    ForwardRead = 67,
+
+    /// <summary>The answer to a ForwardRead: the ballot that a round has chosen, and perhaps its value.</summary>
+    Chosen = 68,
 
     /// <summary>Asks whether an acceptor holds these ballots in these registers. It needs data format 9.</summary>
     CompareBallots = 70,

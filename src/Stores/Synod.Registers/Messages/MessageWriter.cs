@@ -5,6 +5,7 @@ using Synod.Registers.Changes;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Moves;
+using Synod.Registers.Queues;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
 
@@ -78,9 +79,9 @@ internal static class MessageWriter
 
     public static void ForwardPatch(
         PacketOutbox outbox, ulong ticket, ulong sequence, ulong forgetBelow, ReadOnlySpan<byte> key, in Patch patch,
-        bool isStep)
+        bool isStep, TimeSpan waited = default)
     {
-        var writer = Begin(outbox, MessageKind.ForwardPatch, ticket);
+        var writer = Begin(BeginForward(outbox, waited), MessageKind.ForwardPatch, ticket);
         writer.U64(sequence);
         writer.U64(forgetBelow);
         writer.Bytes(key);
@@ -181,9 +182,10 @@ internal static class MessageWriter
 
     public static void Forward(
         PacketOutbox outbox, ulong ticket, ulong sequence, ulong forgetBelow, ReadOnlySpan<byte> key,
-        ReadOnlySpan<byte> change, bool isStep = false)
+        ReadOnlySpan<byte> change, bool isStep = false, TimeSpan waited = default)
     {
-        var writer = Begin(outbox, isStep ? MessageKind.ForwardStep : MessageKind.Forward, ticket);
+        var kind = isStep ? MessageKind.ForwardStep : MessageKind.Forward;
+        var writer = Begin(BeginForward(outbox, waited), kind, ticket);
         writer.U64(sequence);
         writer.U64(forgetBelow);
         writer.Bytes(key);
@@ -198,6 +200,28 @@ internal static class MessageWriter
         writer.U8((byte)status);
         writer.Bytes(outcome);
     }
+
+    public static void Standing(PacketOutbox outbox, Standing standing) =>
+        Begin(outbox, MessageKind.Standing, (ulong)standing.RoundTrip.Ticks).U8(standing.Unreached);
+
+    // promised: in a grant, the promise of the sender's acceptor.
+    public static void Turn(PacketOutbox outbox, TurnStep step, Ballot promised, ReadOnlySpan<byte> key)
+    {
+        var writer = Begin(outbox, MessageKind.Turn, ticket: 0);
+        writer.U8((byte)step);
+        writer.Ballot(promised);
+        writer.Bytes(key);
+    }
+
+    public static void ForwardRead(PacketOutbox outbox, ulong ticket, bool wantsValue, ReadOnlySpan<byte> key)
+    {
+        var writer = Begin(outbox, MessageKind.ForwardRead, ticket);
+        writer.U8(wantsValue ? (byte)1 : (byte)0);
+        writer.Bytes(key);
+    }
+
+    public static void Chosen(PacketOutbox outbox, ulong ticket, Ballot ballot, Value? value, bool sendsValue) =>
+        Accepted(Begin(outbox, MessageKind.Chosen, ticket), ballot, value, known: sendsValue ? Ballot.None : ballot);
 
     public static void MemoryLimit(PacketOutbox outbox, long bytesMax, bool asks) =>
         Begin(outbox, MessageKind.MemoryLimit, (ulong)bytesMax).U8(asks ? (byte)1 : (byte)0);
@@ -292,6 +316,10 @@ internal static class MessageWriter
         writer.U64(refusedUpTo);
         writer.U8(isComplete ? (byte)1 : (byte)0);
     }
+
+    /// <summary>Both messages share a buffer, so that no packet ends between them.</summary>
+    private static ByteWriter BeginForward(PacketOutbox outbox, TimeSpan waited) =>
+        waited > TimeSpan.Zero ? Begin(outbox, MessageKind.Waited, (ulong)waited.Ticks) : outbox.Begin();
 
     private static ByteWriter Begin(PacketOutbox outbox, MessageKind kind, ulong ticket) =>
         Begin(outbox.Begin(), kind, ticket);

@@ -9,6 +9,7 @@ using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 using Synod.Registers.Moves;
+using Synod.Registers.Queues;
 using Synod.Registers.Reads;
 using Synod.Registers.Repair;
 using Synod.Registers.Scans;
@@ -40,7 +41,12 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
     /// <summary>The lane of the present packet. The votes on its requests take the same one.</summary>
     private PeerLane _lane;
 
-    private AcceptorAnswers Answers => field ??= new AcceptorAnswers(context, rounds, rescan, IsPossible);
+    /// <summary>The age of the next forwarded change.</summary>
+    private TimeSpan _waited;
+
+    private AcceptorAnswers Answers => field ??= new AcceptorAnswers(context, rescan, IsPossible);
+
+    private QueueMessages Queues => field ??= new QueueMessages(context, rounds, IsPossible);
 
     private PageMessages Pages => field ??= new PageMessages(context, rescan, IsPossible);
 
@@ -175,6 +181,18 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
                 }
                 rounds.TakeOutcome(from, ticket, sequence, status, outcome);
                 return true;
+            case MessageKind.Waited:
+                _waited = QueueMessages.TimeOf(ticket);
+                return !reader.IsBad;
+            case MessageKind.Standing:
+                return Queues.TryTakeStanding(from, ticket, ref reader);
+            case MessageKind.Turn:
+                return Queues.TryTakeTurn(from, ref reader);
+            case MessageKind.ForwardRead:
+                return Queues.TryTakeRead(from, ticket, ref reader);
+            case MessageKind.Chosen:
+                return TryReadAccepted(ref reader, default, null, out accepted, out value)
+                    && reads.TryTakeChosen(ticket, new Report(from, accepted, value));
             case MessageKind.Trace:
                 return context.Transactions.Traces.TryAnswer(context, from, ticket, ref reader);
             case MessageKind.Traced:
@@ -326,6 +344,8 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
 
     private bool TryForward(NodeId from, uint incarnation, ulong ticket, MessageKind kind, ref ByteReader reader)
     {
+        var arrival = context.Now + -_waited;
+        _waited = TimeSpan.Zero;
         var (sequence, forgetBelow) = (reader.U64(), reader.U64());
         var (key, change) = (reader.Bytes(), reader.Bytes());
         Patch? patch = kind == MessageKind.ForwardPatch ? new Patch(reader.Ballot(), change) : null;
@@ -355,6 +375,7 @@ internal sealed class PacketReader(RegisterContext context, ChangeRounds rounds,
             Id = new ChangeId(from, incarnation, sequence),
             ForgetBelow = forgetBelow,
             OriginTicket = ticket,
+            Arrival = arrival,
             Deadline = context.Now + context.Options.RequestTimeout,
         };
         if (rounds.Count < context.Options.RequestsMax)

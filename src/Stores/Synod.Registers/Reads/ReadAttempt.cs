@@ -41,9 +41,12 @@ internal sealed class ReadAttempt(Configuration configuration, ExpiryClock expir
     /// <summary>When the request times out.</summary>
     public Instant Deadline { get; set; }
 
-    /// <summary>The ballot of <see cref="Known"/> in the first try.</summary>
-    public Ballot FirstBallot { get; set; }
+    /// <summary>Whether the reports of the last try have proved a ballot.</summary>
+    public bool IsProved { get; set; }
 
-    /// <summary>Whether a node has proposed again since then. A reader needs only one round.</summary>
-    public bool MeetsWriter => Known.AcceptedBallot != FirstBallot && Known.AcceptedBallot.Node == FirstBallot.Node;
+    /// <summary>When the first try has begun, or the read was forwarded.</summary>
+    public Instant WaitsSince { get; set; }
+
+    /// <summary>The node in whose queue the read waits, or none.</summary>
+    public NodeId Owner { get; set; }
 }

@@ -12,7 +12,7 @@ namespace Synod.Registers.Reads;
 
 /// <summary>
 /// Reads registers without a write. If the reports do not prove the value, for example because a change is in progress,
-/// the read asks again, and then it writes the value back.
+/// the read asks again. Then it joins the queue of its key, whose next round writes the value back.
 /// </summary>
 internal sealed class ReadExchange
 {
@@ -56,7 +56,19 @@ internal sealed class ReadExchange
         (read.Request, read.Hash, read.Tries) = (request, hash, 0);
         read.Deadline = request.Deadline ?? _context.Now + _context.Options.TimeoutOf(request);
         read.LacksValue = false;
+        read.WaitsSince = _context.Now;
+        read.Owner = NodeId.None;
         read.Ages.Clear();
+        if (BusyOwnerOf(read) is { } owner)
+        {
+            read.Known = _values.Replace(hash, read.Known, _context.Acceptor.Report(request.Key.Span, read.Known));
+            if (!request.NeedsAge || StampOf(read.Known.AcceptedValue) == 0)
+            {
+                Forward(read, owner);
+                return;
+            }
+        }
+
         Ask(read);
     }
 
@@ -76,23 +88,21 @@ internal sealed class ReadExchange
         {
             return true;
         }
-        if (report.AcceptedValue is not null && report.AcceptedBallot >= read.Reader.ValueBallot)
+        if (report.AcceptedBallot >= read.Reader.ValueBallot && !TryKeepValue(read, report))
         {
-            if (report.AcceptedBallot != read.Highest.AcceptedBallot)
-            {
-                read.Highest = _values.Replace(read.Hash, read.Highest, report);
-            }
-            else if (report.AcceptedValue != read.Highest.AcceptedValue)
-            {
-                return false;
-            }
+            return false;
         }
 
         switch (read.Reader.Step(report with { AcceptedValue = report.AcceptedBallot.IsNone ? null : default(Value) }))
         {
             case ReadProgress.Known:
                 _context.Peers.Prefer(read.Reader.Answers);
-                End(read);
+                read.IsProved = true;
+                if (!TryEnd(read, read.Reader.ValueBallot))
+                {
+                    _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
+                }
+
                 break;
             case ReadProgress.Undecided:
                 _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
@@ -104,6 +114,28 @@ internal sealed class ReadExchange
                 }
                 break;
         }
+        return true;
+    }
+
+    /// <summary>Takes what a round of the owner has chosen. That round has ended after the read began.</summary>
+    /// <returns>False if the answer is invalid.</returns>
+    public bool TryTakeChosen(ulong ticket, in Report chosen)
+    {
+        if (_attempts.Find(ticket) is not { } read || read.Owner != chosen.From)
+        {
+            return true;
+        }
+
+        if (!TryKeepValue(read, chosen))
+        {
+            return false;
+        }
+
+        if (!TryEnd(read, chosen.AcceptedBallot))
+        {
+            WriteBack(read);
+        }
+
         return true;
     }
 
@@ -153,10 +185,7 @@ internal sealed class ReadExchange
         // An acceptor that has changed since the last try gets the patches, so it will have the next value too.
         read.LacksValue = read.LacksValue && _context.Acceptor.AcceptedOf(key) == read.Known.AcceptedBallot;
         read.Known = _values.Replace(read.Hash, read.Known, _context.Acceptor.Report(key, read.Known));
-        if (read.Tries == 1)
-        {
-            read.FirstBallot = read.Known.AcceptedBallot;
-        }
+        read.IsProved = false;
         if (!isUnanswered) // Otherwise the reports stay, because not every voter is asked again now.
         {
             read.Reader.Begin();
@@ -194,7 +223,7 @@ internal sealed class ReadExchange
     private void SendQuery(ReadAttempt read, MemberSet receivers)
     {
         var key = read.Request.Key.Span;
-        if (!read.LacksValue && read.Known.AcceptedValue?.Length > _context.Options.ShortValueBytesMax)
+        if (!WantsValue(read))
         {
             MessageWriter.QueryBallot(_context.Outbox, read.Ticket, key);
         }
@@ -205,10 +234,28 @@ internal sealed class ReadExchange
         _context.Outbox.Send(receivers, after: 0);
     }
 
-    /// <summary>Finds the value of the ballot that the reports have proved.</summary>
-    private bool TryFindValue(ReadAttempt read, out Value? value)
+    private bool WantsValue(ReadAttempt read) =>
+        read.LacksValue || !(read.Known.AcceptedValue?.Length > _context.Options.ShortValueBytesMax);
+
+    /// <returns>False if the ballot has had another value.</returns>
+    private bool TryKeepValue(ReadAttempt read, in Report report)
     {
-        var ballot = read.Reader.ValueBallot;
+        if (report.AcceptedValue is null)
+        {
+            return true;
+        }
+
+        if (report.AcceptedBallot == read.Highest.AcceptedBallot)
+        {
+            return report.AcceptedValue == read.Highest.AcceptedValue;
+        }
+
+        read.Highest = _values.Replace(read.Hash, read.Highest, report);
+        return true;
+    }
+
+    private bool TryFindValue(ReadAttempt read, Ballot ballot, out Value? value)
+    {
         if (ballot.IsNone)
         {
             value = null;
@@ -222,45 +269,47 @@ internal sealed class ReadExchange
         return holder.AcceptedBallot == ballot;
     }
 
-    private void End(ReadAttempt read)
+    /// <summary>Continues with a proved ballot. Returns false if the read lacks the value or its age.</summary>
+    private bool TryEnd(ReadAttempt read, Ballot ballot)
     {
+        _context.QuorumSeenAt = _context.Now;
         var key = read.Request.Key.Span;
-        if (!TryFindValue(read, out var chosen))
+        if (!TryFindValue(read, ballot, out var chosen))
         {
             read.LacksValue = true;
-            _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
-            return;
+            return false;
         }
+
         if (chosen is { } dated && ContentHead.HasDate(dated.Span) && read.Request.UsesContent
             && _context.Expiries.AwaitsTimeOfDay(_context.Now))
         {
             _context.Transactions.Pause(read.Request, read.Deadline);
             Release(read);
-            return;
+            return true;
         }
         if (chosen is { } value && (_application.HasExpired(_context.Now, key, read.Hash, value)
-            || _context.MayBeDead(read.Reader.ValueBallot)))
+            || _context.MayBeDead(ballot)))
         {
             // The client may see the register as empty only after its removal is chosen.
-            WriteBack(read, mayReadAgain: false);
-            return;
+            WriteBack(read);
+            return true;
         }
         var request = read.Request;
         if (_context.Transactions.TryBlock(request, chosen, read.Deadline, hasExpired: false))
         {
             Release(read);
-            return;
+            return true;
         }
         if (request.NeedsAge && !read.Ages.IsBounded(_context.Now, key, read.Hash, StampOf(chosen)))
         {
             // Another try asks for the ages. If they give no bound, the write-back restarts the time to live.
-            _attempts.SetDue(read, _context.Now + _context.Options.ReadPatience);
-            return;
+            return false;
         }
         var view = ChangeApplication.View(_context.Now, key, read.Hash, chosen, read.Ages);
         Release(read);
         _context.Counters.Reads++;
         _context.Inbox.End(request, view);
+        return true;
     }
 
     private static ulong StampOf(Value? value) =>
@@ -270,12 +319,15 @@ internal sealed class ReadExchange
     {
         if (_context.IsOver(read.Deadline))
         {
-            Fail(read, RegisterFailure.NoQuorum);
+            Fail(read, _context.TimeoutOf(read.Request));
         }
-        else if (read.Reader.HasQuorum && read.Tries >= TriesMax)
+        else if (read.Owner != NodeId.None)
         {
-            // Beside a writer, further reports would prove nothing either.
-            WriteBack(read, mayReadAgain: !read.MeetsWriter);
+            AwaitOwner(read);
+        }
+        else if (read.Reader.HasQuorum && (read.Tries >= TriesMax || IsBehindWriter(read)))
+        {
+            JoinQueue(read);
         }
         else if (!read.Reader.HasQuorum && read.Repetitions.AnswerDue(_context) is var due && due > _context.Now)
         {
@@ -287,13 +339,69 @@ internal sealed class ReadExchange
         }
     }
 
-    private void WriteBack(ReadAttempt read, bool mayReadAgain)
+    /// <summary>Beside a writer, further tries rarely prove more. On a long link they also take too long.</summary>
+    private bool IsBehindWriter(ReadAttempt read) =>
+        !read.IsProved && _context.Now - read.WaitsSince >= _context.Options.ForwardPatience
+        && (_context.PeerChanges.Contains(_context.Now, read.Hash)
+            || _rounds.Contains(read.Request.Key.Span, read.Hash));
+
+    /// <summary>
+    /// The owner, if it keeps changing the key far from this node. This node's copy is then always behind, and the
+    /// queue takes no longer than one try.
+    /// </summary>
+    private NodeId? BusyOwnerOf(ReadAttempt read) =>
+        _context.PeerChanges.Contains(_context.Now, read.Hash) && _context.Owners.Of(read.Hash) is var owner
+        && _context.Owners.IsBetterPlaced(owner) && _context.Acceptor.AcceptedOf(read.Request.Key.Span).Node == owner
+        && CanForwardTo(owner)
+            ? owner
+            : null;
+
+    private bool CanForwardTo(NodeId owner) =>
+        owner != _context.Self && _context.IsGateOpen() && !_context.Silence.HasBacklog(owner);
+
+    private void JoinQueue(ReadAttempt read)
     {
+        // A proved read lacks what only a round of this node finds.
+        var owner = _context.Owners.Of(read.Hash);
+        if (!read.IsProved && CanForwardTo(owner))
+        {
+            Forward(read, owner);
+        }
+        else
+        {
+            WriteBack(read);
+        }
+    }
+
+    private void Forward(ReadAttempt read, NodeId owner)
+    {
+        read.Owner = owner;
+        read.WaitsSince = _context.Now;
+        _attempts.SetDue(read, _context.Now + _context.Silence.CheckEvery);
         _context.Counters.ReadsWrittenBack++;
+        MessageWriter.ForwardRead(_context.Outbox, read.Ticket, WantsValue(read), read.Request.Key.Span);
+        _context.Outbox.Send(owner, after: 0);
+    }
+
+    private void AwaitOwner(ReadAttempt read)
+    {
+        if (_context.Silence.HasFailed(read.Owner, read.WaitsSince))
+        {
+            _context.Peers.MarkSilent(read.Owner);
+            WriteBack(read);
+        }
+        else
+        {
+            _attempts.SetDue(read, _context.Now + _context.Silence.CheckEvery);
+        }
+    }
+
+    private void WriteBack(ReadAttempt read)
+    {
+        _context.Counters.ReadsWrittenBack += read.Owner == NodeId.None ? 1 : 0;
         _rounds.Add(read.Request.Key, read.Hash, new PendingChange
         {
             Request = read.Request,
-            MayReadAgain = mayReadAgain,
             Deadline = read.Deadline,
         });
         Release(read);

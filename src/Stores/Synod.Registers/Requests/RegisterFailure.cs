@@ -3,7 +3,7 @@ namespace Synod.Registers.Requests;
 /// <summary>Why a request has no result. Each value says whether the change may have happened.</summary>
 internal enum RegisterFailure
 {
-    /// <summary>Not done: a queue of this node is full.</summary>
+    /// <summary>Not done: a queue of this node is full, or the time has ended behind other requests.</summary>
     TooManyRequests,
 
     /// <summary>Not done: the key, the change, its outcome or the new content exceeds a limit.</summary>

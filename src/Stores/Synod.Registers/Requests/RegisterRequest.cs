@@ -1,6 +1,5 @@
 using Synod.Paxos;
 using Synod.Registers.Copies;
-using Synod.Registers.Transactions;
 
 namespace Synod.Registers.Requests;
 
@@ -28,8 +27,11 @@ internal abstract class RegisterRequest
     /// <summary>Shortens <see cref="RegisterOptions.RequestTimeout"/>, unless the request is large.</summary>
     internal TimeSpan Patience { get; set; } = TimeSpan.MaxValue;
 
+    /// <summary>When this node has first taken the request, or its transaction. The older request goes first.</summary>
+    internal Instant? Arrival { get; set; }
+
     /// <summary>The last transaction for which the request has waited, or null.</summary>
-    internal Blockage? Blockage { get; set; }
+    internal Ballot? AwaitedTransaction { get; set; }
 
     /// <summary>Called when the request ends without a result.</summary>
     public abstract void Fail(RegisterFailure failure);

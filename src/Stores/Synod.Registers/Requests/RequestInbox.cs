@@ -26,7 +26,11 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
     public void Post(RegisterRequest request)
     {
         var bytes = SizeOf(request);
-        (request.Deadline, request.Blockage) = (null, null); // A caller can submit a request again after its end.
+
+        // A caller can submit a request again after its end.
+        request.Deadline = null;
+        request.Arrival = null;
+        request.AwaitedTransaction = null;
         if (Volatile.Read(ref _isClosed) == 1)
         {
             request.Fail(RegisterFailure.NotServing);

@@ -43,12 +43,16 @@ internal sealed class ClientTransaction(
     /// </summary>
     public void Send(RegisterRequest step, bool hasDeadline, bool isCommit = false)
     {
+        step.Arrival = request.Arrival;
         if (IsPrompt && (hasDeadline || isCommit))
         {
             step.Patience = request.Patience;
         }
         exchange.Send(step, hasDeadline ? Deadline : IsPrompt && isCommit ? Deadline + (request.Patience / 2) : null);
     }
+
+    /// <summary>Whether a part of its time is over.</summary>
+    public bool HasUsed(double share) => exchange.Now - request.Arrival >= (Deadline - request.Arrival) * share;
 
     /// <summary>Counts the bytes of values and outcomes. Returns null, or why they cannot be kept.</summary>
     public RegisterFailure? Hold(long bytes)
@@ -125,6 +129,11 @@ internal sealed class ClientTransaction(
             exchange.Inbox.End(request, outcomes, hasCommitted);
         }
     }
+
+    /// <summary>Ends with the failure of a step. An unknown step before the commit changes no content.</summary>
+    public void FailWith(RegisterFailure? failureOfStep) => Fail(failureOfStep is null or RegisterFailure.Unknown
+        ? exchange.Serving?.Context.TimeoutOf(request) ?? RegisterFailure.NoQuorum
+        : failureOfStep.Value);
 
     /// <param name="failure">The reason if the transaction has certainly not committed.</param>
     public void Fail(RegisterFailure failure)

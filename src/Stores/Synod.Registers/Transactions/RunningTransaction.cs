@@ -39,6 +39,9 @@ internal sealed class RunningTransaction : StepOwner
 
     public TransactionRequest Request => _client.Request;
 
+    /// <summary>Whether its end depends on no other transaction.</summary>
+    public bool Advances => _coordinator.Phase != CoordinatorPhase.Waiting;
+
     private Value Primary => new(Request.Keys[Request.Order[0]]);
 
     public override void Take(RegisterRequest ended)
@@ -210,8 +213,7 @@ internal sealed class RunningTransaction : StepOwner
         _client.MayHaveCommitted = _coordinator.Outcome == TransactionOutcome.Unknown;
         if (_client.MayHaveCommitted || _failure is not null)
         {
-            // An unknown step before the commit has no effect on the content.
-            _client.Fail(_failure is null or RegisterFailure.Unknown ? RegisterFailure.NoQuorum : _failure.Value);
+            _client.FailWith(_failure);
         }
         else
         {

@@ -65,6 +65,9 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     /// <summary>After this many passes, the request locks its registers. Otherwise writers could starve it.</summary>
     private const int PassesMax = 4;
 
+    /// <summary>It also does so after this part of its time, because locks need the rest on a long link.</summary>
+    private const double PassesShare = 0.2;
+
     private readonly long _risesBefore = exchange.Rises;
     private WatchedState[]? _before;
     private StateReads? _reads;
@@ -114,12 +117,12 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             }
             if ((_reads.Failure ?? client.Compute(states, out _)) is { } failure)
             {
-                client.Fail(failure == RegisterFailure.Unknown ? RegisterFailure.NoQuorum : failure);
+                client.FailWith(failure);
                 return;
             }
             client.End([], hasCommitted: true);
         }
-        else if (++_passes == PassesMax)
+        else if (++_passes == PassesMax || (_before is not null && client.HasUsed(PassesShare)))
         {
             Exchange.Begin(client);
         }

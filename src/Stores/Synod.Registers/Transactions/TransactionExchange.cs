@@ -2,6 +2,7 @@ using Synod.Paxos;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Transactions;
@@ -90,7 +91,7 @@ internal sealed class TransactionExchange
             Instant.Min(Instant.Min(_blocked.Next, _unfinished.Next), _continuations.CheckAt),
             Instant.Min(Traces.Next, _delayed.Count > 0 ? Traces.PausedUntil : Instant.Never));
 
-    private Instant Now => _acceptor.Now;
+    public Instant Now => _acceptor.Now;
 
     public void Add(TransactionRequest request)
     {
@@ -138,24 +139,43 @@ internal sealed class TransactionExchange
         transaction.Continue();
     }
 
-    /// <summary>Starts or repeats a request on one register.</summary>
+    /// <summary>Starts a step or a read of a transaction.</summary>
     /// <param name="request">The request.</param>
     /// <param name="deadline">When it times out; null for the usual time.</param>
     public void Send(RegisterRequest request, Instant? deadline)
     {
-        if (Serving is { } serving)
-        {
-            request.Deadline = deadline is { } last ? Instant.Min(last, Now + Options.TimeoutOf(request)) : null;
-            serving.Actor.Take(request);
-        }
-        else
+        if (Serving is not { } serving)
         {
             Inbox.Fail(request, RegisterFailure.NotServing);
+            return;
+        }
+
+        var timeoutAt = Now + Options.TimeoutOf(request);
+        request.Deadline = Instant.Min(deadline ?? timeoutAt, timeoutAt);
+        if (request is not StepRequest { Waits: true } step || !_blocked.TryJoin(step))
+        {
+            serving.Actor.Take(request);
         }
     }
 
+    /// <summary>Starts a blocked request again.</summary>
+    public void Repeat(RegisterRequest request) => Serving!.Value.Actor.Take(request);
+
+    /// <summary>Whether a transaction runs on this node, and waits for no other one.</summary>
+    public bool Advances(Ballot transaction) => _running.TryGetValue(transaction, out var running) && running.Advances;
+
+    /// <summary>The owner of a key has called the blocked requests of this node.</summary>
+    public void Wake(ReadOnlySpan<byte> key, ulong hash) => _blocked.Wake(key, hash);
+
     /// <summary>Queues a result. Its owner continues in the next turn, because the caller is inside a round.</summary>
-    public void Ended(StepOwner owner, RegisterRequest request) => _continuations.Add(owner, request);
+    public void Ended(StepOwner owner, RegisterRequest request)
+    {
+        _continuations.Add(owner, request);
+        if (request is StepRequest { Waits: true } step)
+        {
+            _blocked.Ended(step);
+        }
+    }
 
     public void ContinueLater(StepOwner owner) => _continuations.AddComputing(Now, owner);
 
@@ -169,29 +189,30 @@ internal sealed class TransactionExchange
 
     public void Remove(RunningRecovery recovery) => _recoveries.Remove(recovery.Transaction);
 
-    /// <summary>Takes a change that has not happened, because a transaction holds its register.</summary>
+    /// <summary>Takes a change that has not happened, because a transaction or an older request is first.</summary>
     public void Blocked(ChangeRequest request, ReadOnlyMemory<byte> outcome, Instant deadline)
     {
+        request.Deadline = deadline;
         if (request is StepRequest { Waits: false } step)
         {
             step.End(new StepReply(StepAnswer.Busy));
         }
         else if (outcome.Span.SequenceEqual(AwaitsTimeOfDay.Span))
         {
-            _blocked.Pause(Now, request, deadline);
-        }
-        else if (TransactionCodec.ReadObstacle(outcome) is { } obstacle)
-        {
-            _blocked.Add(Now, request, request.Key, obstacle, deadline);
+            _blocked.Pause(Now, request);
         }
         else
         {
-            _blocked.Repeat(request, deadline);
+            _blocked.Add(Now, request, request.Key, TransactionCodec.ReadObstacle(outcome));
         }
     }
 
     /// <summary>Repeats a read soon, because its value can have ended while this node was stopped.</summary>
-    public void Pause(ReadRequest request, Instant deadline) => _blocked.Pause(Now, request, deadline);
+    public void Pause(ReadRequest request, Instant deadline)
+    {
+        request.Deadline = deadline;
+        _blocked.Pause(Now, request);
+    }
 
     /// <summary>Lets a read wait if the content of the chosen value may be outdated.</summary>
     /// <param name="request">The read.</param>
@@ -201,19 +222,21 @@ internal sealed class TransactionExchange
     public bool TryBlock(ReadRequest request, Value? value, Instant deadline, bool hasExpired)
     {
         var state = RegisterContent.TransactionsOf(value);
-        if (!request.WaitsForIntents || !state.BlocksRead(request.Blockage?.Obstacle.Transaction, hasExpired))
+        if (!request.WaitsForIntents || !state.BlocksRead(request.AwaitedTransaction, hasExpired))
         {
             return false;
         }
-        _blocked.Add(Now, request, request.Key, state.Obstacle!.Value, deadline);
+        request.Deadline = deadline;
+        _blocked.Add(Now, request, request.Key, state.Obstacle);
         return true;
     }
 
     /// <summary>Whether <see cref="Accepted"/> also needs the values without an intent or a commit record.</summary>
-    public bool HasBlocked => !_blocked.IsEmpty;
+    public bool HasBlocked => _blocked.HasKeys;
 
     /// <summary>This node's acceptor has accepted a value.</summary>
-    public void Accepted(ulong hash, in TransactionState state) => _blocked.Accepted(hash, state);
+    public void Accepted(ReadOnlySpan<byte> key, ulong hash, in TransactionState state) =>
+        _blocked.Accepted(Now, key, hash, state);
 
     /// <summary>This node's acceptor holds a value with an intent or a commit record.</summary>
     public void Found(ReadOnlySpan<byte> key, ulong hash)
@@ -223,7 +246,7 @@ internal sealed class TransactionExchange
     }
 
     /// <summary>A link is down, so the requests that wait for that node's transactions can end them.</summary>
-    public void LinkDown() => _blocked.WakeAll();
+    public void LinkDown() => _blocked.CheckAt(Now);
 
     /// <summary>What this node's acceptor holds. It is a hint, because the value may be old or not chosen.</summary>
     public TransactionState StateOf(ReadOnlySpan<byte> key) => _acceptor.TransactionsOf(key);
@@ -247,7 +270,7 @@ internal sealed class TransactionExchange
         var isAbandoned = node == context.Self ? !_running.ContainsKey(found.Transaction)
             : !context.Peers.IsUp(node) || (patience is null ? waited >= Options.RequestTimeout * TimeoutsMax
                 : waited >= Options.RequestTimeout / 2 || waited >= patience.Value * AbortAfterPatience
-                    || (waited >= Options.ResendAfter && Now - context.Peers.HeardAt(node) >= Options.ResendAfter));
+                    || context.Silence.IsSilent(node, since, Options.ResendAfter));
         if (!_recoveries.TryGetValue(found.Transaction, out var recovery) && isAbandoned
             && _recoveries.Count < RecoveriesMax)
         {
@@ -282,10 +305,9 @@ internal sealed class TransactionExchange
             Begin(client);
         }
         _unfinished.Turn(Now);
-        _blocked.Turn(Now);
+        _blocked.Turn(context);
         if (Now >= _continuations.CheckAt)
         {
-            context.Memory.ReportSoon(); // Otherwise a waiting peer would abort the transaction of a silent node.
             _continuations.WakeComputing();
         }
         _continuations.Run();

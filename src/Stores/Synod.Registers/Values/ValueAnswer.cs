@@ -11,7 +11,7 @@ internal enum ValueStatus : byte
     /// <summary>Not done: the register has another version, or the caller does not get or hold the lock.</summary>
     Conflict = 2,
 
-    /// <summary>Not done: another caller has waited longer.</summary>
+    /// <summary>Not done: another caller has waited longer. Only a member of format 8 answers this.</summary>
     OutOfTurn = 3,
 
     /// <summary>Not done: the register has another kind of content, such as a lock instead of a value.</summary>

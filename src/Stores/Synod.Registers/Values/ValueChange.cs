@@ -1,5 +1,5 @@
 using Synod.Contracts.Messages;
-using Synod.Registers.Changes;
+using Synod.Registers.Queues;
 
 namespace Synod.Registers.Values;
 

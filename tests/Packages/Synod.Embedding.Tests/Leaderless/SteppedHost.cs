@@ -1,7 +1,7 @@
 using Synod.Node.Stores.Registers.Calls;
 using Synod.Paxos;
 using Synod.Registers;
-using Synod.Registers.Changes;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 using Synod.Registers.Values;
 
@@ -12,7 +12,8 @@ internal sealed class SteppedHost : TimeProvider, ICallHost, IRegisterNode, ILoc
 {
     private readonly PriorityQueue<Action, (TimeSpan Due, long Order)> _events = new();
     private readonly Queue<Action> _functions = new();
-    private readonly ContenderQueues _contenders = new();
+    private readonly WaitingPlaces _places =
+        new(TimeSpan.FromMilliseconds(1), static _ => default, static (_, _) => false);
     private readonly Random _random = new(1);
     private RegisterView _register = new(null, 0, 1, null);
     private TaskCompletionSource _posted = new();
@@ -68,8 +69,14 @@ internal sealed class SteppedHost : TimeProvider, ICallHost, IRegisterNode, ILoc
     {
         // The caller continues by way of the thread pool, and no simulated time may pass meanwhile.
         _posted = new TaskCompletionSource();
-        Answer(request);
-        _posted.Task.Wait(Waiting.Deadline);
+        if (TryAnswer(request))
+        {
+            _posted.Task.Wait(Waiting.Deadline);
+        }
+        else
+        {
+            Submit(request);
+        }
     });
 
     public Task DelayAsync(int milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), this);
@@ -114,7 +121,8 @@ internal sealed class SteppedHost : TimeProvider, ICallHost, IRegisterNode, ILoc
         action();
     }
 
-    private void Answer(RegisterRequest request)
+    /// <returns>False if an older contender is first.</returns>
+    private bool TryAnswer(RegisterRequest request)
     {
         if (Failure() is { } failure)
         {
@@ -122,29 +130,38 @@ internal sealed class SteppedHost : TimeProvider, ICallHost, IRegisterNode, ILoc
         }
         else if (request is ChangeRequest change)
         {
-            change.Done(Apply(change.Change.Span));
+            return TryApply(change);
         }
         else
         {
             ((ReadRequest)request).Done(_register);
         }
+        return true;
     }
 
-    private ReadOnlyMemory<byte> Apply(ReadOnlySpan<byte> change)
+    private bool TryApply(ChangeRequest change)
     {
-        Changes++;
-        var result = ValueChanges.Instance.Apply(_register, change);
-        var passes = result.Contender.Id == 0
-            || _contenders.TryPass(default(Instant) + _now, 0, result.Contender, result.Writes);
-        if (result.Writes && !passes)
+        var now = default(Instant) + _now;
+        var result = ValueChanges.Instance.Apply(_register, change.Change.Span);
+        var claimant = new Claimant(Claim.Contender, default, result.Contender.Id);
+        var isHeld = LockRules.IsLock(_register.Payload.GetValueOrDefault().Span);
+        if (result.Writes && _places.IsBehind(now, hash: 0, claimant, now, isHeld))
         {
-            return new ValueAnswer(ValueStatus.OutOfTurn).Encode();
+            _places.KeepBlocked(now, hash: 0, claimant, now);
+            return false;
         }
         if (result.Writes)
         {
+            _places.Leave(hash: 0, claimant);
             _register = new(result.Payload, _register.NextVersion, _register.NextVersion + 1, null);
         }
-        return result.Outcome;
+        else if (result.Contender.Id != 0)
+        {
+            _places.KeepRefused(now, hash: 0, claimant, now, result.Contender.ReturnsWithin);
+        }
+        Changes++;
+        change.Done(result.Outcome);
+        return true;
     }
 
     private sealed class Context(SteppedHost host) : SynchronizationContext

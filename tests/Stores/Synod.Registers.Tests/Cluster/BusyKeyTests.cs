@@ -1,6 +1,7 @@
 using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Core;
+using Synod.Registers.Queues;
 
 namespace Synod.Registers.Tests.Cluster;
 
@@ -48,7 +49,7 @@ public sealed class BusyKeyTests
             var random = new Random(seed);
             cluster.Network.Delay = () => random.Next(3);
             var preferred = Enumerable.Range(1, members)
-                .MaxBy(static node => PeerBoard.WeightOf(new NodeId((uint)node), KeyHash.Of("key"u8)));
+                .MaxBy(static node => KeyOwners.WeightOf(new NodeId((uint)node), KeyHash.Of("key"u8)));
             var other = (preferred % members) + 1;
             cluster.Change(other, "key", "set a");
             cluster.Change(preferred, "key", "set a");
@@ -80,7 +81,7 @@ public sealed class BusyKeyTests
             var cluster = new TestCluster(5);
             cluster.Network.Delay = static () => 1;
             var preferred = Enumerable.Range(1, 5)
-                .MaxBy(static node => PeerBoard.WeightOf(new NodeId((uint)node), KeyHash.Of("key"u8)));
+                .MaxBy(static node => KeyOwners.WeightOf(new NodeId((uint)node), KeyHash.Of("key"u8)));
             var other = (preferred % 5) + 1;
             cluster.Change(other, "key", "set a");
             cluster.Change(preferred, "key", "set a");
@@ -100,7 +101,7 @@ public sealed class BusyKeyTests
     }
 
     [Fact]
-    public void A_change_waits_only_briefly_for_a_node_that_freezes_between_its_phases()
+    public void A_change_does_not_wait_for_a_node_that_freezes_between_its_phases()
     {
         var cluster = new TestCluster(5);
         cluster.Change(1, "key", "set a");
@@ -112,7 +113,6 @@ public sealed class BusyKeyTests
 
         cluster.Change(3, "key", "set c");
 
-        var patience = new RegisterOptions().RefusalPatience;
-        Assert.InRange(cluster.Now - began, patience / 2, patience * 1.5);
+        Assert.InRange(cluster.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(10));
     }
 }

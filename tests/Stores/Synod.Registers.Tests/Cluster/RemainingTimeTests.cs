@@ -193,6 +193,6 @@ public sealed class RemainingTimeTests
         var read = new TestRead("key");
         _cluster[node].Submit(read);
         _cluster.Run(() => read.HasEnded);
-        return (long)read.State!.Value.TimeToLive!.Value.TotalMilliseconds;
+        return (long)read.State!.Value.TimeToLive.GetValueOrDefault().TotalMilliseconds;
     }
 }

@@ -1,5 +1,5 @@
 using System.Text;
-using Synod.Registers.Changes;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 using Synod.Registers.Values;
 
@@ -56,17 +56,30 @@ public sealed class ValueChangeTests
     }
 
     [Fact]
-    public void A_refused_contender_writes_next_unless_it_stays_away()
+    public void A_refused_contender_writes_next()
     {
         var version = Send("key", Put).Version;
         Assert.Equal(ValueStatus.Conflict, Update(contender: 1, expected: 0).Status);
-        Assert.Equal(ValueStatus.OutOfTurn, Update(contender: 2, version).Status);
+        var put = new Request("key"u8.ToArray(), Put.Encode(new byte[1]));
+        _cluster[1].Submit(put);
+        _cluster.Pass(100);
+        Assert.Null(put.Answer);
 
-        version = Update(contender: 1, version).Version;
-
-        Assert.Equal(ValueStatus.OutOfTurn, Update(contender: 1, version).Status);
-        _cluster.Pass(200);
         Assert.Equal(ValueStatus.Done, Update(contender: 1, version).Status);
+
+        _cluster.Run(() => put.Answer is not null, stepsMax: 10);
+    }
+
+    [Fact]
+    public void A_contender_that_stays_away_loses_its_place()
+    {
+        var version = Send("key", Put).Version;
+        Assert.Equal(ValueStatus.Conflict, Update(contender: 1, expected: 0).Status);
+        var began = _cluster.Now;
+
+        Assert.Equal(ValueStatus.Done, Update(contender: 2, version).Status);
+
+        Assert.InRange((_cluster.Now - began).TotalMilliseconds, 190, 300);
     }
 
     [Fact]

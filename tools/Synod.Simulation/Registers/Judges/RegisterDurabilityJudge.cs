@@ -105,6 +105,14 @@ internal sealed class RegisterDurabilityJudge
             case MessageKind.Report:
                 RequireReported(ref reader);
                 return;
+            case MessageKind.Chosen:
+                // It depends on the disks of a quorum, and the judge of linearizability checks the read.
+                if (!reader.Ballot().IsNone && reader.Flag())
+                {
+                    reader.Bytes();
+                }
+
+                return;
             case MessageKind.Page:
                 foreach (var entry in ScanPage.TryRead(ref reader)!.Entries)
                 {

@@ -30,7 +30,10 @@ internal static class RegisterMessageFields
         MessageKind.Age => "nnnfn",
         MessageKind.AgesQuery => "",
         MessageKind.AcceptPage => "v",
-        MessageKind.MemoryLimit => "f",
+        MessageKind.MemoryLimit or MessageKind.Standing => "f",
+        MessageKind.Turn => "fbv",
+        MessageKind.ForwardRead => "fv",
+        MessageKind.Waited => "",
         MessageKind.Trace => "bfn",
         _ => throw new NotSupportedException($"The judge of durability does not know on what a {kind} depends."),
     });

@@ -44,6 +44,7 @@ internal sealed class RegisterProcess : IActorProcess, IDiskProcess
             machine.Id, journal, peers, machine.DrawSeed(), _core.Wake, _journal.Wake)
         {
             Checkpoints = options.Checkpoints,
+            IsGateOpen = () => Scheduler.Now - default(Instant) >= options.GateOpensAfter,
             AllowsTransactions = static () => true,
             HasClockStopped = () => Interlocked.Exchange(ref _hasClockStopped, false),
         });

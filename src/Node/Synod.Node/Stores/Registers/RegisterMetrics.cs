@@ -40,7 +40,7 @@ internal static class RegisterMetrics
         Counter(
             "synod_register_refusals_total", "Attempts that acceptors have refused.", () => counters.Refusals);
         Counter(
-            "synod_register_forwarded_total", "Changes that were forwarded to the preferred node of their key.",
+            "synod_register_forwarded_total", "Changes that were forwarded to the owner of their key.",
             () => counters.Forwarded);
         Counter(
             "synod_register_removed_total", "Deleted registers that this node has removed from the cluster.",

@@ -1,5 +1,5 @@
 using System.Text;
-using Synod.Registers.Changes;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 using Synod.Registers.Values;
 

@@ -1,4 +1,4 @@
-using Synod.Registers.Changes;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 using Synod.Registers.Values;
 
