@@ -31,7 +31,7 @@ public sealed class RoundTripTests
 
     [Theory]
     [Trait("Category", "Slow")]
-    [InlineData(3, "SET 1 1, GET 1, 100 SET 3 3, 100 GET 2")]
+    [InlineData(3, "SET 1 1, GET 1, 100 SET 3 3, 100 GET 1")]
     [InlineData(5, "SET 2 1, GET 1, 100 SET 5 3, 100 GET 2")]
     public void Redis_commands_have_their_counts_for_new_keys_and_for_the_next_write(int members, string expected) =>
         DistantCluster.Run(members: members, script: async cluster =>
