@@ -39,6 +39,20 @@ public sealed class LinearizabilityJudgeTests
     public void A_swap_of_unknown_end_changes_only_what_it_expects() => AssertAll(
         SearchResult.NotLinearizable, [Write(1, 2, 5), new(3, Never, null, 7, 4), Read(4, 5, 7)]);
 
+    /// <summary>Each value can expire or not before the next write, which alone gives 2^40 sets.</summary>
+    [Fact]
+    public void Expiries_that_no_call_sees_do_not_multiply_the_search()
+    {
+        List<RegisterOperation> history = [Write(1, 1000, 99)];
+        for (var value = 1; value <= 40; value++)
+        {
+            history.Add(Write(10 * value, (10 * value) + 1, (ulong)value));
+            history.Add(new RegisterOperation((10 * value) + 2, Never, null, 0, (ulong)value));
+        }
+        AssertAll(SearchResult.Linearizable, [.. history, Read(900, 901, 99)]);
+        AssertAll(SearchResult.NotLinearizable, [.. history, Read(900, 901, 1)]);
+    }
+
     [Fact]
     public void It_says_the_same_as_trying_all_orders()
     {

@@ -85,6 +85,9 @@ internal readonly record struct RegisterOperation(
     /// <summary>Whether it leaves every value that it can meet as it was.</summary>
     public bool NeverChanges => Leaves is null || Leaves == Meets;
 
+    /// <summary>Whether it replaces any value without a look at it.</summary>
+    public bool IsBlind => this is { Meets: null, OnlyIf: null, Leaves: not null };
+
     /// <summary>Whether it can come next, and the value after it.</summary>
     public bool TryApply(ulong value, out ulong after)
     {
@@ -110,8 +113,8 @@ internal enum SearchResult
 
 /// <summary>
 /// One search over one register's operations. Three rules keep it short without missing an order. An answered operation
-/// that never changes the value is taken as soon as it fits, because it fits nowhere better. An open operation is taken only for
-/// its effect. Of open operations that do the same, the one that was called first is taken first.
+/// that never changes the value is taken as soon as it fits, because it fits nowhere better. An open operation is taken
+/// only for an effect that the next one can see. Of open operations that do the same, the first one is taken first.
 /// </summary>
 internal sealed class Search
 {
@@ -188,7 +191,9 @@ internal sealed class Search
     private bool CanComeNext(Entry call, out ulong after)
     {
         var operation = _operations[call.Operation];
+        var followsOpen = _done.TryPeek(out var last) && _operations[last.Call.Operation].IsOpen;
         return operation.TryApply(_value, out after)
+            && !(followsOpen && operation.IsBlind)
             && !(operation.IsOpen && (after == _value || HasEarlierTwin(call, operation)));
     }
 
