@@ -45,6 +45,7 @@ internal sealed class EtcdSuite : Suite
         Call("KV.Range, a page of all keys", () => new RangeRequest { Key = First, RangeEnd = End, Limit = 10 }),
         Call("KV.Range, a count of all keys", () => new RangeRequest { Key = First, RangeEnd = End, CountOnly = true }),
         Call("KV.Range, all keys", () => new RangeRequest { Key = First, RangeEnd = End }),
+        Stream("KV.RangeStream, a page of all keys", new RangeRequest { Key = First, RangeEnd = End, Limit = 10 }),
         Call("KV.DeleteRange", () => new DeleteRangeRequest { Key = Key }, () => PutAsync(Key)),
         Call("KV.Txn", () => new TxnRequest
         {
