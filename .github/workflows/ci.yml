@@ -22,6 +22,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       # The runner is an ordinary user. The script uses sudo for packages and for the tests that need root.
       - run: .ci/run
       - if: failure()

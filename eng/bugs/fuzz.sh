@@ -25,7 +25,7 @@ process_kib_max=$((2 * 1024 * 1024))
 input_milliseconds_max=60000
 start_milliseconds_max=600000
 input_bytes_max=16384
-build=tools/Synod.Fuzz/bin/Release/net10.0
+build=tools/Synod.Fuzz/bin/Release/net11.0
 
 fail() {
   echo "$*" >&2

@@ -28,7 +28,7 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOL = ROOT / "eng" / "bugs" / "mutants"
-OUTPUT = "bin/Release/net10.0"
+OUTPUT = "bin/Release/net11.0"
 STRYKER_VERSION = "5.1.0"
 STRYKER = ROOT / "artifacts" / "tools" / f"stryker-{STRYKER_VERSION}"
 PROGRAM = ["dotnet", str(TOOL / OUTPUT / "Synod.Mutants.dll")]

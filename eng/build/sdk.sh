@@ -1,4 +1,4 @@
-# Sourced by run.sh and test.sh: finds the .NET 10 SDK, or says how to install it and ends.
+# Sourced by run.sh and test.sh: finds the .NET 11 SDK, or says how to install it and ends.
 # shellcheck shell=bash
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1
@@ -7,11 +7,11 @@ export DOTNET_CLI_UI_LANGUAGE=en
 
 say_how_to_install_the_sdk() {
   cat >&2 <<'TEXT'
-The .NET 10 SDK is needed and was not found. To install it:
+The .NET 11 SDK is needed and was not found. To install it:
 
   Ubuntu 24.04 and later:
       sudo apt-get update
-      sudo apt-get install -y dotnet-sdk-10.0
+      sudo apt-get install -y dotnet-sdk-11.0
     Where apt-get does not know that package, first:
       sudo add-apt-repository -y ppa:dotnet/backports
 
@@ -20,11 +20,11 @@ The .NET 10 SDK is needed and was not found. To install it:
       wget https://packages.microsoft.com/config/debian/$VERSION_ID/packages-microsoft-prod.deb
       sudo dpkg -i packages-microsoft-prod.deb
       sudo apt-get update
-      sudo apt-get install -y dotnet-sdk-10.0
+      sudo apt-get install -y dotnet-sdk-11.0
 
   Any other Linux, or without root:
       wget https://dot.net/v1/dotnet-install.sh
-      bash dotnet-install.sh --channel 10.0
+      bash dotnet-install.sh --channel 11.0
       export PATH="$HOME/.dotnet:$PATH"
 
 Then start this script again.
@@ -36,7 +36,7 @@ need_sdk() {
   if ! command -v dotnet >/dev/null 2>&1 && [ -x "$HOME/.dotnet/dotnet" ]; then
     export PATH="$HOME/.dotnet:$PATH" DOTNET_ROOT="$HOME/.dotnet"
   fi
-  if ! command -v dotnet >/dev/null 2>&1 || ! dotnet --list-sdks 2>/dev/null | grep -q '^10\.'; then
+  if ! command -v dotnet >/dev/null 2>&1 || ! dotnet --list-sdks 2>/dev/null | grep -q '^11\.'; then
     say_how_to_install_the_sdk
     exit 1
   fi
@@ -50,7 +50,7 @@ dotnet_tool() {
 
 # The directory of the runtime that belongs to the SDK.
 runtime_root() {
-  dotnet --list-runtimes | sed -n 's|^Microsoft\.NETCore\.App 10\..* \[\(.*\)/shared/Microsoft\.NETCore\.App\]$|\1|p' | tail -n 1
+  dotnet --list-runtimes | sed -n 's|^Microsoft\.NETCore\.App 11\..* \[\(.*\)/shared/Microsoft\.NETCore\.App\]$|\1|p' | tail -n 1
 }
 
 # The runtime identifier of the SDK, such as linux-x64. Builds for other platforms can lie beside those for this one.

@@ -66,7 +66,7 @@ check_wine_tests() {
   for name in ${TESTED_PROJECTS:-Paxos.Durable Storage Hosting Embedding}; do
     folder=$(dirname "$(find tests -maxdepth 3 -name "Synod.$name.Tests.csproj")")
     # shellcheck disable=SC2046 # Each line is an option and its value.
-    timeout 30m wine "$work/runner/TestRunner.exe" "$folder/bin/Release/net10.0/Synod.$name.Tests.dll" \
+    timeout 30m wine "$work/runner/TestRunner.exe" "$folder/bin/Release/net11.0/Synod.$name.Tests.dll" \
       -nologo -nocolor -notrait Category=Long -notrait System=Linux \
       $(sed '/^#/d' eng/platforms/not-under-wine.txt) </dev/null || status=1
   done

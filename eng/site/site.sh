@@ -17,8 +17,8 @@ need_sdk
 if [ $# -eq 0 ]; then
   # This project references the server and all packages, and its output has their dependencies too.
   dotnet_tool build tests/Synod.Repository.Tests -c Release -p:RunAnalyzers=false
-  assemblies=tests/Synod.Repository.Tests/bin/Release/net10.0
-  synod=(dotnet "src/Synod.Server/bin/Release/net10.0/$(sdk_platform)/synod.dll")
+  assemblies=tests/Synod.Repository.Tests/bin/Release/net11.0
+  synod=(dotnet "src/Synod.Server/bin/Release/net11.0/$(sdk_platform)/synod.dll")
 fi
 
 work=artifacts/site
@@ -34,7 +34,7 @@ cp "$assemblies"/*.{dll,xml} "$work/references"
 for list in tests/PublicApi/Synod.*.txt; do
   cp "$assemblies/$(basename "$list" .txt)".{dll,xml} "$work/packages"
 done
-aspnet=$(dotnet --list-runtimes | sed -n 's|^Microsoft\.AspNetCore\.App \(10\..*\) \[\(.*\)\]$|\2/\1|p' | tail -n 1)
+aspnet=$(dotnet --list-runtimes | sed -n 's|^Microsoft\.AspNetCore\.App \(11\..*\) \[\(.*\)\]$|\2/\1|p' | tail -n 1)
 cp "$aspnet"/*.dll "$work/references"
 
 dotnet tool restore

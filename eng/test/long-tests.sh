@@ -181,22 +181,13 @@ check_kubernetes() {
   "$1" "$TESTED_SYNOD" "${@:2}"
 }
 
-# Argument: the folder for the server of the last release.
-build_last_release() {
-  local source status
-  source=$(mktemp -d) || return
-  git archive "$(sed -n 's|.*<ReleaseCommit>\(.*\)</.*|\1|p' eng/build/Version.props)" | tar x -C "$source" &&
-    dotnet build "$source/src/Synod.Server" -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true -o "$1"
-  status=$?
-  rm -rf "$source"
-  return "$status"
-}
-
 long_kubernetes() {
+  local commit released
   need_executable || return
-  build_last_release artifacts/last-release || return
-  run_job check helm-chart check_kubernetes eng/platforms/kubernetes.py artifacts/last-release/synod
-  run_job check compose check_kubernetes eng/platforms/compose.py artifacts/last-release/synod
+  commit=$(sed -n 's|.*<ReleaseCommit>\(.*\)</.*|\1|p' eng/build/Version.props)
+  released=$(eng/test/build-release.sh "$commit" src/Synod.Server) || return
+  run_job check helm-chart check_kubernetes eng/platforms/kubernetes.py "$released/synod"
+  run_job check compose check_kubernetes eng/platforms/compose.py "$released/synod"
   run_job check control-plane check_kubernetes eng/platforms/kubernetes-store.py
 }
 

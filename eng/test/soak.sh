@@ -1,7 +1,7 @@
 # Sourced by test.sh: runs the simulator by hand, for one seed or for a soak.
 # shellcheck shell=bash
 
-simulator=tools/Synod.Simulator/bin/Release/net10.0/Synod.Simulator.dll
+simulator=tools/Synod.Simulator/bin/Release/net11.0/Synod.Simulator.dll
 soak_place=artifacts/soak
 
 # Argument: the root of the sources. It prints only errors.

@@ -99,7 +99,7 @@ run_tests() {
   [ "$project" = "$end_to_end" ] || [ "$project" = "$console" ] || settings+=("${shared_processors[@]}")
   # For a DLL, --blame-hang-dump-type none still writes a memory dump. So the option is given as vstest spells it.
   within_time_limit nice -n "$niceness" "${launcher[@]}" "${settings[@]}" \
-    "$(command -v dotnet)" test "$(folder_of "$project")/bin/Release/net10.0/$project.dll" --nologo \
+    "$(command -v dotnet)" test "$(folder_of "$project")/bin/Release/net11.0/$project.dll" --nologo \
     --filter "$filter" "--Blame:CollectHangDump;TestTimeout=${hang_seconds}s;HangDumpType=None" \
     --logger "trx;LogFileName=$name.trx" --results-directory "$results" -- RunConfiguration.TreatNoTestsAsError=true
 }

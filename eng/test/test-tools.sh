@@ -23,8 +23,6 @@ test_tools=(
   'strace|command -v strace'
   'libzmq5|/usr/bin/python3 -c "import ctypes; ctypes.CDLL(\"libzmq.so.5\")"'
   'iproute2|command -v ip'
-  'nodejs|command -v node'
-  'npm|command -v npm'
   'shellcheck|command -v shellcheck'
   'flake8|command -v flake8'
   'mypy|command -v mypy'
@@ -42,6 +40,7 @@ missing_test_tools() {
 need_test_tools() {
   need_test_packages
   need_etcd
+  need_node
   need_npm_packages tests/clients/npm
   need_npm_packages eng/lint/eslint
 }
@@ -59,6 +58,13 @@ need_etcd() {
   fi
   if [ ! -x "$place/usr/bin/etcd" ]; then
     echo "Tests need etcd 3.4: put it on the PATH, or let apt-get download etcd-server; the comparing tests will fail without it."
+  fi
+}
+
+# The distributions have older versions, so this script does not install it.
+need_node() {
+  if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null; then
+    echo "Tests need Node.js 26 or later with npm: https://nodejs.org/en/download. Lint and some clients will fail without it."
   fi
 }
 

@@ -236,7 +236,7 @@ public class LoadGeneratorTests
         var report = await RunAsync(Plan(server) with { ServerProcesses = [Environment.ProcessId] });
         var line = report.ToJson();
         Assert.DoesNotContain('\n', line);
-        var json = JsonDocument.Parse(line).RootElement;
+        var json = JsonElement.Parse(line);
         Assert.Equal(500, json.GetProperty("requests").GetInt64());
         Assert.Equal("put", json.GetProperty("mode").GetString());
         Assert.True(json.GetProperty("p99Microseconds").GetDouble() >= json.GetProperty("p50Microseconds").GetDouble());

@@ -17,7 +17,7 @@ internal static class ProjectSources
 
     private static readonly List<MetadataReference> Framework =
     [
-        .. Directory.GetFiles(ReferencePack + "/ref/net10.0", "*.dll").Append(typeof(MutantSwitch).Assembly.Location)
+        .. Directory.GetFiles(ReferencePack + "/ref/net11.0", "*.dll").Append(typeof(MutantSwitch).Assembly.Location)
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
@@ -28,9 +28,9 @@ internal static class ProjectSources
         var folder = Directory.GetDirectories("src").Select(group => $"{group}/{name}").Single(Directory.Exists);
         var sources = Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Where(path => !path.StartsWith(folder + "/obj/", StringComparison.Ordinal))
-            .Concat(Directory.GetFiles(folder + "/obj/Release/net10.0", "*.cs"))
+            .Concat(Directory.GetFiles(folder + "/obj/Release/net11.0", "*.cs"))
             .Order(StringComparer.Ordinal);
-        var references = Directory.GetFiles(folder + "/bin/Release/net10.0", "*.dll")
+        var references = Directory.GetFiles(folder + "/bin/Release/net11.0", "*.dll")
             .Where(path => Path.GetFileNameWithoutExtension(path) != name)
             .Select(path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create(

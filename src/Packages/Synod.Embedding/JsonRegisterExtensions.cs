@@ -99,7 +99,7 @@ public static class JsonRegisterExtensions
         strict.MakeReadOnly();
         try
         {
-            JsonSerializer.Deserialize(value.Bytes.Span, strict.GetTypeInfo(typeof(T)));
+            JsonSerializer.Deserialize(value.Bytes.Span, strict.GetTypeInfo<T>());
             return result;
         }
         catch (JsonException e)

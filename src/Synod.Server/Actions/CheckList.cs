@@ -29,14 +29,14 @@ internal sealed class CheckList(
         {
             foreach (var failure in _failures.Append("the cluster was not checked").Distinct())
             {
-                await error.WriteLineAsync($"synod: {failure}").ConfigureAwait(false);
+                error.WriteLine($"synod: {failure}");
             }
             if (json)
             {
                 // A program that reads only the output would take an empty one for a good result.
                 var finding = new Finding(
                     "unchecked", "", string.Join("; ", _failures.Distinct()), "Remove that cause, and check again.");
-                await output.WriteLineAsync(Json(finding)).ConfigureAwait(false);
+                output.WriteLine(Json(finding));
             }
             return ExitCode.Failed;
         }
@@ -44,12 +44,12 @@ internal sealed class CheckList(
         foreach (var name in ignored.Except([.. CheckNames.All, .. all.Select(static finding => finding.Check), ""]))
         {
             var hint = NearestNames.To(name, CheckNames.All) is [var near, ..] ? $"; did you mean {near}?" : "";
-            await error.WriteLineAsync($"synod: --ignore: there is no check {name}{hint}").ConfigureAwait(false);
+            error.WriteLine($"synod: --ignore: there is no check {name}{hint}");
         }
         var findings = all.FindAll(finding => !ignored.Contains(finding.Check));
         foreach (var line in json ? findings.Select(Json) : Lines(findings))
         {
-            await output.WriteLineAsync(line).ConfigureAwait(false);
+            output.WriteLine(line);
         }
         return findings.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
     }

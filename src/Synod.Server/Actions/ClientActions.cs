@@ -31,7 +31,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
         {
             var request = KeyTransaction.PutOf(key, value, lease: 0);
             var answer = await client.PutAsync(request, cancellation).ConfigureAwait(false);
-            await output.WriteLineAsync($"OK, revision {answer.Header?.Revision}").ConfigureAwait(false);
+            output.WriteLine($"OK, revision {answer.Header?.Revision}");
         }, cancellation);
 
     /// <summary>Deletes one key, or all keys with a prefix.</summary>
@@ -62,7 +62,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             }
             catch (EtcdException) when (deleted > 0)
             {
-                await error.WriteLineAsync("synod: keys can remain; repeat the command for them").ConfigureAwait(false);
+                error.WriteLine("synod: keys can remain; repeat the command for them");
                 throw;
             }
             finally
@@ -113,7 +113,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             if (options.Json)
             {
                 var whole = await client.RangeAsync(request, cancellation).ConfigureAwait(false);
-                await output.WriteLineAsync(JsonText.Of(whole)).ConfigureAwait(false);
+                output.WriteLine(JsonText.Of(whole));
                 return;
             }
             if (options.Raw)
@@ -134,7 +134,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             }
             if (more)
             {
-                await error.WriteLineAsync($"synod: {count} keys in total; --limit omitted some").ConfigureAwait(false);
+                error.WriteLine($"synod: {count} keys in total; --limit omitted some");
             }
         }, cancellation);
 
@@ -193,7 +193,7 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
         }
         catch (OperationCanceledException)
         {
-            await error.WriteLineAsync("synod: interrupted").ConfigureAwait(false);
+            error.WriteLine("synod: interrupted");
             return ExitCode.Failed;
         }
     }
@@ -266,13 +266,13 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
             var advice = exception.Status == StatusCode.DeadlineExceeded
                 ? "; synod status shows which members run and which one is the leader" : "";
             var prefix = unknown ? "unknown whether it was done: " : "";
-            await error.WriteLineAsync($"synod: {prefix}{FailureText.Of(exception)}{advice}").ConfigureAwait(false);
+            error.WriteLine($"synod: {prefix}{FailureText.Of(exception)}{advice}");
             return unknown ? ExitCode.Unknown : ExitCode.Failed;
         }
         catch (OperationCanceledException)
         {
             var warning = isChange ? "; a change that was sent can still take effect" : "";
-            await error.WriteLineAsync($"synod: interrupted{warning}").ConfigureAwait(false);
+            error.WriteLine($"synod: interrupted{warning}");
             return isChange ? ExitCode.Unknown : ExitCode.Failed;
         }
     }

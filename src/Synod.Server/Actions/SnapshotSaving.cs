@@ -53,16 +53,14 @@ internal static class SnapshotSaving
             using var client = new EtcdClient([source], timeout, credentials: credentials);
             // etcd 3.4 sends no revision.
             var known = revision == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"revision {revision}, ");
-            await output.WriteLineAsync(string.Create(
-                CultureInfo.InvariantCulture, $"Snapshot saved at {file}: {known}{length} bytes"))
-                .ConfigureAwait(false);
+            output.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"Snapshot saved at {file}: {known}{length} bytes"));
             if (await client.ReadPageAsync(source, "/state?quick", OtherStores, cancellation)
                 .ConfigureAwait(false)
                 is { Length: > 0 } others)
             {
-                await error.WriteLineAsync(
-                    $"synod: warning: the snapshot lacks these stores of the cluster: {others}. synod backup saves all")
-                    .ConfigureAwait(false);
+                error.WriteLine(
+                    $"synod: warning: the snapshot lacks these stores of the cluster: {others}. synod backup saves all");
             }
             return ExitCode.Ok;
         }
@@ -70,7 +68,7 @@ internal static class SnapshotSaving
             e is EtcdException or IOException or UnauthorizedAccessException or OperationCanceledException)
         {
             var reason = e is OperationCanceledException ? "interrupted" : FailureText.Of(e);
-            await error.WriteLineAsync($"synod: no snapshot was saved: {reason}").ConfigureAwait(false);
+            error.WriteLine($"synod: no snapshot was saved: {reason}");
             return ExitCode.Failed;
         }
     }

@@ -40,7 +40,7 @@ internal sealed class StatusTable(
         {
             foreach (var row in rows)
             {
-                await output.WriteLineAsync(Json(row)).ConfigureAwait(false);
+                output.WriteLine(Json(row));
             }
         }
         else if (rows.Any(row => row.Status is not null || row.State is not null))
@@ -51,7 +51,7 @@ internal sealed class StatusTable(
         {
             var isNamed = row.Endpoint is null || row.Failure!.Contains(row.Address, StringComparison.Ordinal);
             var line = isNamed ? $"synod: {row.Failure}" : $"synod: {row.Address}: {row.Failure}";
-            await error.WriteLineAsync(line).ConfigureAwait(false);
+            error.WriteLine(line);
         }
         return rows.All(row => row.Failure is null) ? ExitCode.Ok : ExitCode.Failed;
     }
@@ -73,7 +73,7 @@ internal sealed class StatusTable(
         catch (Exception exception) when (exception is EtcdException or OperationCanceledException)
         {
             // The endpoints that were given have answered, so their rows are still printed.
-            await error.WriteLineAsync("synod: cannot list the members: " + exception.Message).ConfigureAwait(false);
+            error.WriteLine("synod: cannot list the members: " + exception.Message);
             return given;
         }
         var rows = await Task.WhenAll(members.Select(member => OfMemberAsync(client, member, given, cancellation)))
@@ -185,17 +185,17 @@ internal sealed class StatusTable(
             if (row.Status is { Errors.Count: > 0 } faulty)
             {
                 var errors = string.Join(", ", faulty.Errors.Select(text => WithMemberName(text, rows)));
-                await error.WriteLineAsync($"synod: {row.Address} reports: {errors}").ConfigureAwait(false);
+                error.WriteLine($"synod: {row.Address} reports: {errors}");
             }
         }
         foreach (var line in Columns.Align(lines))
         {
-            await output.WriteLineAsync(line).ConfigureAwait(false);
+            output.WriteLine(line);
         }
         // Scripts read one member from each line of the output, so these lines go to the error stream.
         foreach (var note in NotesOn(rows))
         {
-            await error.WriteLineAsync(note).ConfigureAwait(false);
+            error.WriteLine(note);
         }
     }
 

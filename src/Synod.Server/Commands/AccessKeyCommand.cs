@@ -85,8 +85,8 @@ internal static class AccessKeyCommand
                 .Select(static each => $"&{each.Name}={Uri.EscapeDataString(each.Value!)}");
             using var request = new HttpRequestMessage(
                 method, new Uri(login.AddressOf(endpoint), "/?access-keys" + string.Concat(query)));
-            await parsed.InvocationConfiguration.Output
-                .WriteAsync(await SendAsync(request, login, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+            var answer = await SendAsync(request, login, cancellation).ConfigureAwait(false);
+            parsed.InvocationConfiguration.Output.Write(answer);
             return ExitCode.Ok;
         });
         return command;

@@ -158,8 +158,7 @@ internal static class BackupCommands
     {
         if (await download.ConfirmAsync(cancellation).ConfigureAwait(false) is { } reason)
         {
-            await error.WriteLineAsync($"synod: the backup is good, but synod status may not count it: {reason}")
-                .ConfigureAwait(false);
+            error.WriteLine($"synod: the backup is good, but synod status may not count it: {reason}");
         }
     }
 

@@ -40,7 +40,7 @@ internal static class BenchCommand
         var plan = options.ToPlan(parsed);
         if (plan.Problem() is { } problem)
         {
-            await Console.Error.WriteLineAsync("synod: " + problem).ConfigureAwait(false);
+            Console.Error.WriteLine("synod: " + problem);
             return ExitCode.Usage;
         }
         await new EndpointCheck(plan.Endpoints, TimeSpan.FromSeconds(5), ClientCredentials.None)
@@ -67,7 +67,7 @@ internal static class BenchCommand
             var filled = EtcdLoad.Run(filling, cancellation);
             if (filled.Failure is not null || filled.Failures > 0)
             {
-                await Console.Error.WriteLineAsync("synod: the store could not be filled").ConfigureAwait(false);
+                Console.Error.WriteLine("synod: the store could not be filled");
                 return await PrintAsync(filled, json: false).ConfigureAwait(false);
             }
         }
@@ -90,7 +90,7 @@ internal static class BenchCommand
         {
             failure = exception.Message;
         }
-        await Console.Error.WriteLineAsync("synod: " + failure).ConfigureAwait(false);
+        Console.Error.WriteLine("synod: " + failure);
         return null;
     }
 
@@ -99,18 +99,16 @@ internal static class BenchCommand
         var anything = report.Requests > 0 || report.Failures > 0;
         if (json || anything)
         {
-            await Console.Out.WriteAsync(json ? report.ToJson() + Environment.NewLine : report.ToText())
-                .ConfigureAwait(false);
+            Console.Out.Write(json ? report.ToJson() + Environment.NewLine : report.ToText());
         }
         if (report.Failure is not null)
         {
-            await Console.Error.WriteLineAsync("synod: " + report.Failure).ConfigureAwait(false);
+            Console.Error.WriteLine("synod: " + report.Failure);
         }
         else if (report.Failures > 0)
         {
-            await Console.Error.WriteLineAsync(
-                string.Create(CultureInfo.InvariantCulture, $"synod: {report.Failures} requests failed"))
-                .ConfigureAwait(false);
+            Console.Error.WriteLine(
+                string.Create(CultureInfo.InvariantCulture, $"synod: {report.Failures} requests failed"));
         }
         return report.Failure is null && report.Failures == 0 ? ExitCode.Ok : ExitCode.Failed;
     }

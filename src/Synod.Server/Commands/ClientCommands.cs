@@ -197,7 +197,7 @@ internal static class ClientCommands
             {
                 if (FolderHints.OpenReplacement(parsed) is { } hint)
                 {
-                    await parsed.InvocationConfiguration.Error.WriteLineAsync($"synod: {hint}").ConfigureAwait(false);
+                    parsed.InvocationConfiguration.Error.WriteLine($"synod: {hint}");
                 }
                 var ignored = string.Join(',', parsed.GetValue(ignore) ?? []).Split(',', StringSplitOptions.TrimEntries);
                 return await actions.CheckAsync(parsed.GetValue(json), ignored, cancellation).ConfigureAwait(false);

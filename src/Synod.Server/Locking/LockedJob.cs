@@ -36,7 +36,8 @@ internal sealed class LockedJob(SynodClient client, LockOptions options, TextWri
         });
         var exitCode = await TryRunAsync(signalled.Token).ConfigureAwait(false);
         // After an unexpected exception, processes may still run. So only this path releases the lock.
-        await Task.WhenAny(client.DisposeAsync().AsTask(), Task.Delay(ReleaseMax)).ConfigureAwait(false);
+        await client.DisposeAsync().AsTask().WaitAsync(ReleaseMax, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (exitCode == LockExit.OfSignal(Signals.Interrupt) && signalled.IsCancellationRequested
             && ProcessTree.Self.IsInForeground)
         {

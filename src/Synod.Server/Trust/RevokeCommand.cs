@@ -136,13 +136,12 @@ internal sealed class RevokeCommand(Option<string> directory)
         }
         var members = await actions.Trust.RevokeAsync(_ids, NamesIn(parsed), cancellation).ConfigureAwait(false);
         var output = parsed.InvocationConfiguration.Output;
-        await output.WriteLineAsync($"revoked in the cluster: {_ids.Length} certificate{(_ids.Length == 1 ? "" : "s")}")
-            .ConfigureAwait(false);
+        output.WriteLine($"revoked in the cluster: {_ids.Length} certificate{(_ids.Length == 1 ? "" : "s")}");
         foreach (var member in members)
         {
-            await output.WriteLineAsync($"  {member.Name}: {StateOf(member, _ids)}").ConfigureAwait(false);
+            output.WriteLine($"  {member.Name}: {StateOf(member, _ids)}");
         }
-        await output.WriteLineAsync(OtherCredentials).ConfigureAwait(false);
+        output.WriteLine(OtherCredentials);
         return ExitCode.Ok;
     }
 

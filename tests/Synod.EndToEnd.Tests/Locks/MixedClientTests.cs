@@ -120,7 +120,9 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
             }
             await release();
         }
-        if (await Task.WhenAny(acquiring, Task.Delay(TestCluster.Patience)) != acquiring)
+        await ((Task)acquiring).WaitAsync(TestCluster.Patience).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (!acquiring.IsCompleted)
         {
             return $"{name}: it waits for a name that it may have";
         }

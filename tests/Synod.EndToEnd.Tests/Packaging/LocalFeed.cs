@@ -86,7 +86,7 @@ internal sealed class LocalFeed : IDisposable
             <Project Sdk="Microsoft.NET.Sdk{(code.Contains("WebApplication", StringComparison.Ordinal) ? ".Web" : "")}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
                 <UseAppHost>{isNative}</UseAppHost>

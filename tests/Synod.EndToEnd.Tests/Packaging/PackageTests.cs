@@ -34,8 +34,8 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
         using var package = await _feed.PackAsync("src/Synod.Server", "Synod.Tool");
         AssertMetadata(package, "Synod.Tool");
         // One package for all systems.
-        Assert.NotNull(package.GetEntry("tools/net10.0/any/DotnetToolSettings.xml"));
-        Assert.NotNull(package.GetEntry("tools/net10.0/any/runtimes/osx-arm64/native/librocksdb.dylib"));
+        Assert.NotNull(package.GetEntry("tools/net11.0/any/DotnetToolSettings.xml"));
+        Assert.NotNull(package.GetEntry("tools/net11.0/any/runtimes/osx-arm64/native/librocksdb.dylib"));
         Assert.Equal(
             ["linux", "osx", "win"],
             package.Entries.Select(static entry => entry.FullName.Split('/'))
@@ -168,7 +168,7 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     {
         using var package = _feed.Open(id);
         AssertMetadata(package, id);
-        Assert.NotNull(package.GetEntry($"lib/net10.0/{(id == "Synod" ? "Synod.Embedding" : id)}.xml"));
+        Assert.NotNull(package.GetEntry($"lib/net11.0/{(id == "Synod" ? "Synod.Embedding" : id)}.xml"));
         var code = Example().Matches(Read(package, "README.md"))[index].Groups[1].Value;
         foreach (var (old, @new) in changes)
         {

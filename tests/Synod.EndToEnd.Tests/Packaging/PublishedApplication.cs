@@ -18,7 +18,7 @@ internal static class PublishedApplication
             $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>annotations</Nullable>
                 <InvariantGlobalization>true</InvariantGlobalization>

@@ -28,6 +28,7 @@ internal static partial class ReleasedPrograms
             "string? result = null; try { await counter.ExecuteAsync(Counter.Add(1), CancellationToken.None); }"
             + " catch (SynodException e) { result = e.Message; } if (result is not null)"),
         ("KeyRange.Prefix(\"locks/\")", "KeyRange.Prefix(\"locks/\")", "KeyRange.Prefix(\"locks/\").WithLocks()"),
+        ("net10.0", "<TargetFramework>net10.0<", "<TargetFramework>net11.0<"),
         ("Synod.Storage", """<ProjectReference Include="../../src/Core/Synod.Storage/Synod.Storage.csproj" />""", ""),
     ];
 

@@ -141,7 +141,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     {
         const string Sample = "Synod.Samples.StateMachine";
         var old = await BuildAsync(Last, $"samples/{Sample}");
-        var present = Path.Combine(SynodExecutable.Root, "samples", Sample, "bin/Release/net10.0");
+        var present = Path.Combine(SynodExecutable.Root, "samples", Sample, "bin/Release/net11.0");
         var (directory, port) = (Directory.CreateTempSubdirectory("synod-test-"), TestPorts.Take(40));
         var members = Enumerable.Range(1, 3).Select(number => Start(old, number)).ToArray();
         try
@@ -189,20 +189,10 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     /// <summary>Builds a project of a commit, once. Returns the directory of the result.</summary>
     private static async Task<string> BuildAsync(string commit, string project)
     {
-        var result = Path.Combine(SynodExecutable.Root, "artifacts", $"version-{commit}", Path.GetFileName(project));
-        var line = $"""
-            set -euo pipefail; source=$(mktemp -d); trap 'rm -rf "$source"' EXIT
-            git -C "$1" archive {commit} | tar x -C "$source"
-            dotnet build "$source/{project}" -c Release -v q -p:RunAnalyzers=false -p:SkipBrowserExplorer=true -o "$2.new"
-            mv "$2.new" "$2"
-            """;
-        if (!Directory.Exists(result))
-        {
-            using var build = Process.Start("bash", ["-c", line, "build", SynodExecutable.Root, result]);
-            await build.WaitForExitAsync();
-            Assert.Equal(0, build.ExitCode);
-        }
-        return result;
+        var build = await Process.RunAndCaptureTextAsync(
+            Path.Combine(SynodExecutable.Root, "eng/test/build-release.sh"), [commit, project]);
+        Assert.True(build.ExitStatus.ExitCode == 0, build.StandardError);
+        return build.StandardOutput.Trim();
     }
 
     private async Task UpgradeUnderLoadAsync()

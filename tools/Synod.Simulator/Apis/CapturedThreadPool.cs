@@ -20,7 +20,7 @@ internal sealed class CapturedThreadPool
     private static readonly Type Locals = TypeOf("ThreadPoolWorkQueueThreadLocals");
     private static readonly FieldInfo LocalsOfThread = FieldOf(Locals, "threadLocals");
     private static readonly Action<Task, Thread?> Execute =
-        MethodOf(typeof(Task), "ExecuteFromThreadPool").CreateDelegate<Action<Task, Thread?>>();
+        MethodOf(typeof(Task), "ExecuteDirectly").CreateDelegate<Action<Task, Thread?>>();
 
     /// <summary>It flows with all work of a world, and so notices when that work begins on a thread.</summary>
     private static readonly AsyncLocal<CapturedThreadPool> Owner = new(static change => change.CurrentValue?.Entered());

@@ -80,7 +80,13 @@ internal struct FieldRules
     private readonly bool IsValidRegular(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, UniqueField unique) =>
         unique == UniqueField.ContentLength ? BodyLength is not null
         : name.SequenceEqual("te"u8) ? value.SequenceEqual("trailers"u8)
-        : !name.IsEmpty && !name.ContainsAnyExcept(s_nameBytes) && !name.SequenceEqual("connection"u8);
+        : !name.IsEmpty && !name.ContainsAnyExcept(s_nameBytes) && !IsOfConnection(name);
+
+    /// <summary>The fields about a connection of HTTP/1, which HTTP/2 forbids (RFC 9113, §8.2.2).</summary>
+    private static bool IsOfConnection(ReadOnlySpan<byte> name) =>
+        name.SequenceEqual("connection"u8) || name.SequenceEqual("proxy-connection"u8)
+        || name.SequenceEqual("keep-alive"u8) || name.SequenceEqual("transfer-encoding"u8)
+        || name.SequenceEqual("upgrade"u8);
 
     /// <summary>HTTP allows any bytes above 127, but Kestrel accepts only UTF-8.</summary>
     private static bool IsText(ReadOnlySpan<byte> value) =>

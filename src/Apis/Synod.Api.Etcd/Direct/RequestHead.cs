@@ -114,7 +114,7 @@ internal sealed class RequestHead : IHeaderSink
         }
         else
         {
-            _isUnusual |= !CanIgnore(name)
+            _isUnusual |= name.StartsWith((byte)':')
                 || (name.SequenceEqual("grpc-encoding"u8) && !value.SequenceEqual("identity"u8));
         }
     }
@@ -138,11 +138,6 @@ internal sealed class RequestHead : IHeaderSink
         : name.SequenceEqual("hasleader"u8) ? Known.HasLeader
         : name.SequenceEqual("token"u8) || name.SequenceEqual("authorization"u8) ? Known.Token
         : null;
-
-    /// <summary>False for fields that need the checks of Kestrel (RFC 9113, §8.2.2).</summary>
-    private static bool CanIgnore(ReadOnlySpan<byte> name) =>
-        !name.StartsWith((byte)':') && !name.EndsWith("connection"u8) && !name.SequenceEqual("keep-alive"u8)
-        && !name.SequenceEqual("transfer-encoding"u8) && !name.SequenceEqual("upgrade"u8);
 
     // A value follows its name, so it never starts at 0.
     private bool Has(Known field) => _values[(int)field].Start > 0;

@@ -5,7 +5,7 @@ namespace Synod.Storage.Disks;
 
 /// <summary>
 /// Makes the content of a file durable. <see cref="RandomAccess.FlushToDisk"/> is used only on Windows: elsewhere,
-/// .NET 10 returns normally after the sync has failed.
+/// it ignores some errors, such as that of a file system that has become read-only after a fault.
 /// </summary>
 internal static partial class FileSync
 {

@@ -20,7 +20,7 @@ internal static class LogText
         {
             if (Rune.DecodeFromUtf8(rest, out var rune, out var length) == OperationStatus.Done && IsPlain(rune))
             {
-                text.Append(rune.ToString());
+                text.Append(rune);
             }
             else
             {

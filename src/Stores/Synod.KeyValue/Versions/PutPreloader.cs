@@ -41,13 +41,13 @@ internal static class PutPreloader
         LoadVersions(space, searches);
     }
 
-    private static void LoadHeads(KeyIndex index, Span<Search> searches)
+    private static void LoadHeads(KeyIndex index, ReadOnlySpan<Search> searches)
     {
-        foreach (ref var search in searches)
+        foreach (ref readonly var search in searches)
         {
             ProcessorCache.Load(in index.Leaf(search.Leaf).Count);
         }
-        foreach (ref var search in searches)
+        foreach (ref readonly var search in searches)
         {
             ref var leaf = ref index.Leaf(search.Leaf);
             for (var slot = KeyHead.HeadsPerLine - 1; slot < KeyIndex.Fanout; slot += KeyHead.HeadsPerLine)
@@ -59,8 +59,9 @@ internal static class PutPreloader
 
     private static void LoadVersions(KeySpace space, Span<Search> searches)
     {
-        foreach (ref var search in searches)
+        for (var i = 0; i < searches.Length; i++)
         {
+            ref var search = ref searches[i];
             if (search.Slot >= 0)
             {
                 ref var leaf = ref space.Index.Leaf(search.Leaf);
@@ -68,7 +69,7 @@ internal static class PutPreloader
                 search.Version = leaf.Newest[search.Slot];
             }
         }
-        foreach (ref var search in searches)
+        foreach (ref readonly var search in searches)
         {
             if (search.Version != 0)
             {

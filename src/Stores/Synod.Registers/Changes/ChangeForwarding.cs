@@ -121,8 +121,9 @@ internal sealed class ChangeForwarding(
     /// <summary>A new number would overtake the changes behind it, and their new numbers the next ones.</summary>
     private void RenumberUnsent(Span<PendingChange> later)
     {
-        foreach (ref var change in later)
+        for (var i = 0; i < later.Length; i++)
         {
+            ref var change = ref later[i];
             if (change is { IsChange: true, Request: not null, FirstRound: null })
             {
                 change.Renumber(context.Ballots);

@@ -52,7 +52,7 @@ public sealed class StateShape
 
     /// <summary>The shape as JSON, for a file beside the tests.</summary>
     public override string ToString() =>
-        JsonSerializer.Serialize(_tables, s_indented.GetTypeInfo(typeof(TableShape[])));
+        JsonSerializer.Serialize(_tables, s_indented.GetTypeInfo<TableShape[]>());
 
     private static string NameOf(TableShape table) => table.Name;
 

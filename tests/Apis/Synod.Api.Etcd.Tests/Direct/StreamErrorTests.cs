@@ -42,6 +42,10 @@ public sealed class StreamErrorTests : IAsyncLifetime
     [InlineData("a\0b", "x")]
     [InlineData("", "x")]
     [InlineData("connection", "close")]
+    [InlineData("proxy-connection", "close")]
+    [InlineData("keep-alive", "5")]
+    [InlineData("transfer-encoding", "chunked")]
+    [InlineData("upgrade", "h2c")]
     [InlineData("te", "gzip")]
     [InlineData("content-length", "ten")]
     [InlineData("content-length", "99999999999999999999")]
@@ -86,7 +90,6 @@ public sealed class StreamErrorTests : IAsyncLifetime
     [InlineData("name", "caf\u00c3\u00a9\tin UTF-8")]
     [InlineData("a!#$%&'*+^`|~b", "")]
     [InlineData("host", "caf\u00e9\n")]
-    [InlineData("keep-alive", "5")]
     public async Task An_unusual_field_is_served(string name, string value)
     {
         _client.Frames.Call(3, [.. _client.Frames.Block(PutPath), .. Field(name, value)], PutOf("k", []));
