@@ -20,9 +20,6 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 26
       - run: ./test.sh --soak 300
       - name: Show the summary
         if: always()
@@ -61,6 +58,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - if: contains(fromJSON('["kubernetes", "platforms"]'), matrix.part)
         uses: mamba-org/setup-micromamba@v2
       - run: ./test.sh --long "$PART"
