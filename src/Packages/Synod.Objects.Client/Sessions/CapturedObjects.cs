@@ -55,8 +55,11 @@ internal static class CapturedObjects
         { IsEnum: true } => false,
         { Namespace: "System.Collections.Generic" } => true,
         _ when type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(ITuple)) => true,
-        _ when type == typeof(Session) || type.IsAssignableTo(typeof(IAsyncDisposable)) => false,
+        _ when type == typeof(Session) || IsStore(type) => false,
         _ => type.Namespace is not { } space || !(space.StartsWith("System", StringComparison.Ordinal)
             || space.StartsWith("Microsoft.", StringComparison.Ordinal)),
     };
+
+    private static bool IsStore(Type type) =>
+        type.Assembly == typeof(Session).Assembly && type.IsAssignableTo(typeof(IAsyncDisposable));
 }
