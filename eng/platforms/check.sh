@@ -11,7 +11,7 @@ usage() {
 usage: eng/platforms/check.sh CHECK...
   wine           The life of a cluster and of an application, with the build for Windows.
   wine-service   The server as a service of Windows, and the text of its commands.
-  wine-tests     The tests of the disks, Storage, Hosting and Embedding, after their build. TESTED_PROJECTS names others.
+  wine-tests     The tests of the disks, Storage, Hosting and Embedding. TESTED_PROJECTS names others.
   musl           The life, with the build for Alpine.
   arm64          The life, with one member for arm64 beside two for x64.
   downloads      The archive and the Debian package for x64. It needs root, and leaves this machine unchanged.
@@ -61,13 +61,14 @@ check_wine_service() {
 
 check_wine_tests() {
   local name folder status=0
-  publish eng/platforms/TestRunner win-x64 "$work/runner"
   start_wine
   for name in ${TESTED_PROJECTS:-Paxos.Durable Storage Hosting Embedding}; do
     folder=$(dirname "$(find tests -maxdepth 3 -name "Synod.$name.Tests.csproj")")
+    # Tests find the repository above their assembly.
+    publish "$folder" win-x64 "$folder/bin/wine"
     # shellcheck disable=SC2046 # Each line is an option and its value.
-    timeout 30m wine "$work/runner/TestRunner.exe" "$folder/bin/Release/net11.0/Synod.$name.Tests.dll" \
-      -nologo -nocolor -notrait Category=Long -notrait System=Linux \
+    timeout 30m wine "$folder/bin/wine/Synod.$name.Tests.exe" \
+      -noLogo -noColor -trait- Category=Long -trait- System=Linux \
       $(sed '/^#/d' eng/platforms/not-under-wine.txt) </dev/null || status=1
   done
   return "$status"

@@ -199,8 +199,7 @@ check_platforms() {
 }
 
 long_windows() {
-  build_projects Synod.Paxos.Durable.Tests Synod.Storage.Tests Synod.Hosting.Tests Synod.Embedding.Tests &&
-    check_platforms wine wine-service wine-tests
+  check_platforms wine wine-service wine-tests
 }
 
 long_platforms() {

@@ -32,7 +32,7 @@ folder_of() {
 sdk_projects() {
   local project
   for project in $(all_projects); do
-    grep -qsF 'AssemblyTrait("Category"' "$(folder_of "$project")/AssemblyInfo.cs" || echo "$project"
+    grep -qsF 'assembly: Trait("Category"' "$(folder_of "$project")/AssemblyInfo.cs" || echo "$project"
   done
 }
 

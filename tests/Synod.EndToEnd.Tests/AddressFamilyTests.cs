@@ -68,9 +68,9 @@ public sealed class AddressFamilyTests : IAsyncLifetime
         await ReadyAsync($"[::1]:{ports[0]}");
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
         Directory.Delete(_directory, recursive: true);

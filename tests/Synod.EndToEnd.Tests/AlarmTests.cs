@@ -1,5 +1,4 @@
 using Synod.Client.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

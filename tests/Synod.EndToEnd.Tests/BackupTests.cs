@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Synod.EndToEnd.Tests.Releases;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Synod.EndToEnd.Tests.Security;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -5,7 +5,6 @@ using System.Text;
 using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Synod.EndToEnd.Tests.Releases;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,7 +1,6 @@
 using StackExchange.Redis;
 using Synod.EndToEnd.Tests.Releases;
 using Synod.Objects.Client;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests;
 
 /// <summary><c>synod init</c> prepares the founders once. After that, an empty directory only joins.</summary>

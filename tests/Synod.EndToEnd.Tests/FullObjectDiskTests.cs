@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Synod.EndToEnd.Tests.Disks;
 using Synod.Objects.Client;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

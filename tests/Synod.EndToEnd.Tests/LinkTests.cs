@@ -1,5 +1,4 @@
 using Synod.EndToEnd.Tests.Links;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

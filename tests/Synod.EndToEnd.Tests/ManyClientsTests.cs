@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Synod.Client.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Synod.Api.Etcd.Tests;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Synod.EndToEnd.Tests.Releases;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests;
 
 /// <summary>Members over ZeroMQ with the keys of <c>synod keys</c>.</summary>

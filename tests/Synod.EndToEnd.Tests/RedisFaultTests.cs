@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

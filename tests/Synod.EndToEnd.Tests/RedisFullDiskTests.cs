@@ -1,6 +1,5 @@
 using Synod.Api.Redis.Tests.Servers;
 using Synod.EndToEnd.Tests.Disks;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

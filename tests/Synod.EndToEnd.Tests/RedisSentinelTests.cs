@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests;
 
 /// <summary>Three real processes as sentinels.</summary>

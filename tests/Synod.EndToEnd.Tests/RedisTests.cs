@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net.Sockets;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

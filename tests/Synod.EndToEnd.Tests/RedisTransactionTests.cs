@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Net.Sockets;
 using Synod.Api.Redis.Tests.Servers;
 using Synod.EndToEnd.Tests.Security;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.EndToEnd.Tests.Disks;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

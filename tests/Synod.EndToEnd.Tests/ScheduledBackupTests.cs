@@ -1,5 +1,4 @@
 using Synod.EndToEnd.Tests.Security;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests;
 
 /// <summary>In a shell script, the commands move bytes unchanged, and destroy only what was named.</summary>
@@ -16,10 +14,10 @@ public sealed class ScriptTests(ITestOutputHelper output) : IAsyncLifetime
     private readonly string _sockets = Directory.CreateTempSubdirectory("synod-redis-").FullName;
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _cluster = await TestCluster.StartAsync(output, 1, "--listen-redis-urls", $"unix://{_sockets}/redis");
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _cluster.DisposeAsync();
         Directory.Delete(_sockets, recursive: true);

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests;
 
 /// <summary>A node that is asked to stop does so in order, whatever else arrives meanwhile.</summary>

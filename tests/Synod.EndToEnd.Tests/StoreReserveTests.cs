@@ -1,5 +1,4 @@
 using Synod.Client;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

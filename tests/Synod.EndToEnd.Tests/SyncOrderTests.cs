@@ -1,6 +1,5 @@
 using System.IO.Enumeration;
 using Synod.EndToEnd.Tests.Disks;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

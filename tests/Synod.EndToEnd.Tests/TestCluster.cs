@@ -6,7 +6,6 @@ using Google.Protobuf;
 using Synod.Client.Etcd;
 using Synod.EndToEnd.Tests.Links;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

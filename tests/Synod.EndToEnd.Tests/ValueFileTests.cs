@@ -1,6 +1,5 @@
 using Synod.Client.Etcd;
 using Synod.EndToEnd.Tests.Disks;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

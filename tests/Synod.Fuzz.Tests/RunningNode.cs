@@ -12,7 +12,7 @@ using Synod.Node.Settings;
 namespace Synod.Fuzz.Tests;
 
 /// <summary>A cluster of one node in this process, with real threads, files and sockets.</summary>
-public sealed class RunningNode : IAsyncLifetime, IDisposable
+public sealed class RunningNode : IAsyncLifetime
 {
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -26,7 +26,7 @@ public sealed class RunningNode : IAsyncLifetime, IDisposable
 
     internal int ZeoPort { get; } = TestPorts.Take();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var (client, peer) = (new NodeUrl("127.0.0.1", EtcdPort), new NodeUrl("127.0.0.1", TestPorts.Take()));
         var database = new ZeoDatabase("db");
@@ -48,13 +48,12 @@ public sealed class RunningNode : IAsyncLifetime, IDisposable
             _log);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
+        _log.Dispose();
     }
-
-    public void Dispose() => _log.Dispose();
 
     /// <summary>A connection whose reads and writes fail instead of hanging.</summary>
     internal static NetworkStream Connect(int port)

@@ -1,5 +1,5 @@
 // A target measures what the whole process allocates.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
 
 namespace Synod.Fuzz.Tests;
 

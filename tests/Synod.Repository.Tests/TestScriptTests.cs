@@ -18,7 +18,7 @@ public sealed class TestScriptTests
         project tests Synod.Simulation.Tests ../../tools/Synod.Simulator
         for name in Repository EndToEnd Api.Console; do project tests Synod.$name.Tests; done
         echo 'Trait("Category", "System")' >tests/Synod.Other.Tests/A.cs
-        echo 'AssemblyTrait("Category", "System")' >tests/Synod.Api.Console.Tests/AssemblyInfo.cs
+        echo 'assembly: Trait("Category", "System")' >tests/Synod.Api.Console.Tests/AssemblyInfo.cs
         echo 'need_test_tools() { echo installs; }' >eng/test/test-tools.sh; echo 'lint_all() { :; }' >eng/lint/lint.sh
         echo 'launch_as_root() { launcher=(env); }' >>eng/test/system-tests.sh; echo artifacts >.gitignore
         git init -q; git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm first

@@ -20,7 +20,7 @@ public sealed class RegisterFileTests : IAsyncLifetime
 
     private string FilePath => Path.Combine(_directory, "commands");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var flags = new Dictionary<string, string>
         {
@@ -46,7 +46,7 @@ public sealed class RegisterFileTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.StopAsync();
         Directory.Delete(_directory, recursive: true);

@@ -17,7 +17,7 @@ using Synod.Transport.Tests.World;
 namespace Synod.Server.Tests;
 
 /// <summary>What clients and operators learn from a whole node in this process.</summary>
-public sealed class ServedClientTests : IAsyncLifetime, IDisposable
+public sealed class ServedClientTests : IAsyncLifetime
 {
     private const string Secret = "a secret of more than thirty-two bytes";
 
@@ -29,7 +29,7 @@ public sealed class ServedClientTests : IAsyncLifetime, IDisposable
     private readonly CollectedLog _log = new(static () => { });
     private NodeHost _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var key = Path.Combine(_directory, "jwt.key");
         await File.WriteAllTextAsync(key, Secret);
@@ -54,14 +54,10 @@ public sealed class ServedClientTests : IAsyncLifetime, IDisposable
         await UntilAsync(async () => _node.HasLeader && await AskRedisAsync("DBSIZE") == ":0\r\n");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.StopAsync();
         Directory.Delete(_directory, recursive: true);
-    }
-
-    public void Dispose()
-    {
         _http.Dispose();
         _log.Dispose();
         _deadline.Dispose();

@@ -12,7 +12,7 @@ using Synod.Transport.Tests.World;
 namespace Synod.Server.Tests;
 
 /// <summary>What flags do to a node in this process, and restores of its snapshot.</summary>
-public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
+public sealed class ServedNodeTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("synod-test-").FullName;
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(60));
@@ -21,16 +21,12 @@ public sealed class ServedNodeTests : IAsyncLifetime, IDisposable
     private readonly CollectedLog _log = new(static () => { });
     private NodeHost? _node;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await (_node?.StopAsync() ?? Task.CompletedTask);
         Directory.Delete(_directory, recursive: true);
-    }
-
-    public void Dispose()
-    {
         _http.Dispose();
         _log.Dispose();
         _deadline.Dispose();

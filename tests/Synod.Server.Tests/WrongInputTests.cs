@@ -11,14 +11,14 @@ public sealed class WrongInputTests : IAsyncLifetime
     private readonly string _zeo = $"127.0.0.1:{TestPorts.Take()}";
     private NodeWithApis _node = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         _node = await NodeWithApis.StartAsync(
             NodeWithApis.Read(Path.Combine(_directory, "node"), $"--listen-zeo-urls=zeo://{_zeo}"), deadline.Token);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Reflection;
 using Xunit;
-using Xunit.Abstractions;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Synod.Mutants;
 
@@ -63,13 +63,18 @@ internal sealed class TestCatalog
     private static List<Action> CasesOf(Type type, MethodInfo method)
     {
         var rows = method.IsDefined(typeof(TheoryAttribute))
-            ? method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method))
+            ? method.GetCustomAttributes<DataAttribute>().SelectMany(data => RowsOf(data, type, method))
             : [[]];
-        // InlineData(null) has no array.
-        return [.. rows.Select(row => (Action)(() => Run(type, method, row ?? [null!])))];
+        return [.. rows.Select(row => (Action)(() => Run(type, method, row)))];
     }
 
-    private static void Run(Type type, MethodInfo method, object[] row)
+    private static IEnumerable<object?[]> RowsOf(DataAttribute data, Type type, MethodInfo method)
+    {
+        (data as ITypeAwareDataAttribute)?.MemberType ??= type;
+        return data.GetData(method, new DisposalTracker()).AsTask().Result.Select(static row => row.GetData());
+    }
+
+    private static void Run(Type type, MethodInfo method, object?[] row)
     {
         var parameters = method.GetParameters();
         if (parameters.Length > 0 && parameters[^1].IsDefined(typeof(ParamArrayAttribute)) &&
@@ -80,19 +85,29 @@ internal sealed class TestCatalog
             rest.CopyTo(packed, 0);
             row = [.. row[..(parameters.Length - 1)], packed];
         }
-        row = [.. row, .. parameters[row.Length..].Select(parameter => parameter.DefaultValue!)];
-        var arguments = Reflector.ConvertArguments(row, [.. parameters.Select(parameter => parameter.ParameterType)]);
+        row = [.. row, .. parameters[row.Length..].Select(parameter => parameter.DefaultValue)];
+        var arguments = TypeHelper.ConvertArguments(row, [.. parameters.Select(parameter => parameter.ParameterType)]);
         var instance = method.IsStatic
             ? null
-            : Activator.CreateInstance(type, [.. type.GetConstructors()[0].GetParameters().Select(_ => new Output())]);
+            : Activator.CreateInstance(type, [.. type.GetConstructors()[0].GetParameters().Select(_ => new NoOutput())]);
         using (instance as IDisposable)
         {
             (method.Invoke(instance, arguments) as Task)?.GetAwaiter().GetResult();
         }
     }
 
-    private sealed class Output : ITestOutputHelper
+    private sealed class NoOutput : ITestOutputHelper
     {
+        public string Output => "";
+
+        public void Write(string message)
+        {
+        }
+
+        public void Write(string format, params object[] args)
+        {
+        }
+
         public void WriteLine(string message)
         {
         }

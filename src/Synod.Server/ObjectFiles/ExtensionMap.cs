@@ -33,25 +33,25 @@ internal static class ExtensionMap
         switch (value)
         {
             case bool truth:
-                writer.Write(truth);
+                writer.WriteBoolean(truth);
                 break;
             case long number:
-                writer.Write(number);
+                writer.WriteInt64(number);
                 break;
             case double number:
-                writer.Write(number);
+                writer.WriteDouble(number);
                 break;
             case string text:
-                writer.Write(text);
+                writer.WriteString(text);
                 break;
             case byte[] bytes:
-                writer.Write(bytes);
+                writer.WriteBinary(bytes);
                 break;
             case IReadOnlyList<KeyValuePair<string, object?>> entries:
                 writer.WriteMapHeader(entries.Count);
                 foreach (var (key, entry) in entries)
                 {
-                    writer.Write(key);
+                    writer.WriteString(key);
                     WriteValue(ref writer, entry);
                 }
                 break;
@@ -75,13 +75,15 @@ internal static class ExtensionMap
             case MessagePackType.Boolean:
                 return reader.ReadBoolean();
             case MessagePackType.Integer:
-                return reader.NextCode == MessagePackCode.UInt64 ? reader.ReadUInt64() : reader.ReadInt64();
+                return reader.TryPeek(out var code) && code == MessagePackCode.UInt64
+                    ? reader.ReadUInt64()
+                    : reader.ReadInt64();
             case MessagePackType.Float:
                 return reader.ReadDouble();
             case MessagePackType.String:
                 return reader.ReadString();
             case MessagePackType.Binary:
-                return System.Buffers.BuffersExtensions.ToArray(reader.ReadBytes()!.Value);
+                return reader.ReadBinary();
             case MessagePackType.Array:
                 var items = new object?[reader.ReadArrayHeader()];
                 for (var i = 0; i < items.Length; i++)

@@ -89,8 +89,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
             {
                 reader.ReadArrayHeader();
                 var oid = reader.ReadOptionalNumber();
-                var data = reader.ReadBytes() is { } bytes
-                    ? System.Buffers.BuffersExtensions.ToArray(bytes) : default(ReadOnlyMemory<byte>?);
+                var data = reader.TryReadNil() ? default(ReadOnlyMemory<byte>?) : reader.ReadBinary();
                 _writer.Add(new FileRecord(oid, data, reader.ReadOptionalNumber()));
                 blobBytes += reader.ReadBoolean() ? CopyBlob(client, oid, transaction.Tid) : 0;
             }
@@ -149,7 +148,7 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
                         reader.ReadArrayHeader();
                         reader.Skip();
                         reader.Skip();
-                        stream.Write(System.Buffers.BuffersExtensions.ToArray(reader.ReadBytes()!.Value));
+                        stream.Write(reader.ReadBinary());
                     }
                 });
         }
@@ -164,10 +163,8 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
     {
         var tid = reader.ReadOptionalNumber();
         var status = (byte)(reader.ReadString() is [var one] ? one : ' ');
-        var (user, description) = (reader.ReadBytes(), reader.ReadBytes());
-        return new FileTransaction(
-            tid, status, System.Buffers.BuffersExtensions.ToArray(user.GetValueOrDefault()),
-            System.Buffers.BuffersExtensions.ToArray(description.GetValueOrDefault()), ExtensionMap.Read(ref reader));
+        var (user, description) = (reader.ReadBinary(), reader.ReadBinary());
+        return new FileTransaction(tid, status, user, description, ExtensionMap.Read(ref reader));
     }
 
     private static ulong FirstFrom(ZeoClient client, ulong tid)
@@ -180,6 +177,6 @@ internal sealed class ObjectExport(Stream file, BlobDirectory? blobs, DatabaseCo
         client.Ask("copyTransactions", 2, (ref MessagePackWriter writer) =>
         {
             writer.WriteNumber(tid);
-            writer.Write(place);
+            writer.WriteInt64(place);
         });
 }

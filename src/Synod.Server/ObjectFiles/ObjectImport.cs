@@ -142,9 +142,9 @@ internal sealed class ObjectImport(
             {
                 writer.WriteArrayHeader(6);
                 writer.WriteNumber(transaction.Tid);
-                writer.Write(((char)transaction.Status).ToString());
-                writer.Write(transaction.User.Span);
-                writer.Write(transaction.Description.Span);
+                writer.WriteString(((char)transaction.Status).ToString());
+                writer.WriteBinary(transaction.User.Span);
+                writer.WriteBinary(transaction.Description.Span);
                 ExtensionMap.Write(ref writer, transaction.Extension);
                 writer.WriteArrayHeader(records.Count);
                 foreach (var record in records)

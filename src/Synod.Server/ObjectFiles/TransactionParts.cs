@@ -83,7 +83,7 @@ internal sealed class TransactionParts(
             writer.WriteNumber(restored.Oid);
             writer.WriteNumber(_tid);
             WriteContent(ref writer, restored);
-            writer.Write(Number);
+            writer.WriteInt64(Number);
         });
     }
 
@@ -112,7 +112,7 @@ internal sealed class TransactionParts(
     {
         if (record.Data is { } data)
         {
-            writer.Write(data.Span);
+            writer.WriteBinary(data.Span);
         }
         else
         {
@@ -141,12 +141,12 @@ internal sealed class TransactionParts(
         _isOpen = true;
         client.Tell("tpc_begin", 6, (ref MessagePackWriter writer) =>
         {
-            writer.Write(Number);
-            writer.Write(transaction.User.Span);
-            writer.Write(transaction.Description.Span);
+            writer.WriteInt64(Number);
+            writer.WriteBinary(transaction.User.Span);
+            writer.WriteBinary(transaction.Description.Span);
             ExtensionMap.Write(ref writer, transaction.Extension);
             writer.WriteNumber(_tid);
-            writer.Write(((char)transaction.Status).ToString());
+            writer.WriteString(((char)transaction.Status).ToString());
         });
     }
 
@@ -158,9 +158,9 @@ internal sealed class TransactionParts(
         while (stream.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) is var length and > 0)
         {
             SentBytes += length;
-            client.Tell("storeBlobChunk", 1, (ref MessagePackWriter writer) => writer.Write(buffer.AsSpan(0, length)));
+            client.Tell("storeBlobChunk", 1, (ref MessagePackWriter writer) => writer.WriteBinary(buffer.AsSpan(0, length)));
         }
     }
 
-    private static void WriteTransaction(ref MessagePackWriter writer) => writer.Write(Number);
+    private static void WriteTransaction(ref MessagePackWriter writer) => writer.WriteInt64(Number);
 }

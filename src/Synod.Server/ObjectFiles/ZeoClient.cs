@@ -73,8 +73,8 @@ internal sealed class ZeoClient : IDisposable
             _network.ReadTimeout = (int)AnswerTimeout.TotalMilliseconds;
             LastTid = IdIn(Ask("register", 2, (ref MessagePackWriter writer) =>
             {
-                writer.Write(storage);
-                writer.Write(isReadOnly);
+                writer.WriteString(storage);
+                writer.WriteBoolean(isReadOnly);
             }));
         }
         catch (Exception e)
@@ -132,7 +132,7 @@ internal sealed class ZeoClient : IDisposable
             var message = ReadMessage();
             var reader = new MessagePackReader(message);
             var header = ZeoHeader.Read(ref reader);
-            var value = message.AsMemory((int)reader.Consumed);
+            var value = message.AsMemory((int)reader.BytesConsumed);
             if (header.IsReply)
             {
                 // The order is enough to find the call, because a wrong one ends the copy.

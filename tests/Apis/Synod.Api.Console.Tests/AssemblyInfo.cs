@@ -1,2 +1,2 @@
 // These tests need the executable and a browser.
-[assembly: AssemblyTrait("Category", "System")]
+[assembly: Trait("Category", "System")]

@@ -18,7 +18,7 @@ public abstract class BrowserTest(Site site) : IAsyncLifetime
 
     protected IPage Page { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Page = await site.Browser.NewPageAsync(
             new() { BaseURL = Dev.UrlOf(1), Permissions = ["clipboard-read", "clipboard-write"] });
@@ -34,7 +34,7 @@ public abstract class BrowserTest(Site site) : IAsyncLifetime
         };
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Page.CloseAsync();
         Assert.Empty(_errors);

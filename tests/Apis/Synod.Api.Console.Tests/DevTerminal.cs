@@ -22,7 +22,7 @@ public sealed class DevTerminal : IAsyncLifetime
 
     public string UrlOf(int node) => $"http://127.0.0.1:{_firstPort + (node == 1 ? 0 : node * 10_000)}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var command = $"stty cols 100 rows 30; exec '{await SynodExecutable.PathAsync()}' dev --zodb --s3 "
             + $"--zookeeper --data-dir '{_directory}' --first-client-port {_firstPort}";
@@ -60,7 +60,7 @@ public sealed class DevTerminal : IAsyncLifetime
         Assert.Fail($"The terminal did not show \"{expected}\":\n{string.Join('\n', seen.TakeLast(30))}");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         try
         {

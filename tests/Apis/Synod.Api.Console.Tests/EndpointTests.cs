@@ -106,7 +106,7 @@ public sealed class EndpointTests(EndpointTests.LoneNode node) : IClassFixture<E
 
         public string UrlOf(bool isTls) => Hosted.Http.Addresses[isTls ? 1 : 0];
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             var (from, validity) = (DateTimeOffset.UtcNow.AddDays(-1), TimeSpan.FromDays(2));
             Authority.Create(from, validity * 2);
@@ -131,7 +131,7 @@ public sealed class EndpointTests(EndpointTests.LoneNode node) : IClassFixture<E
             _host = await NodeHost.StartAsync(options, NullLoggerFactory.Instance);
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await _host.DisposeAsync();
             Directory.Delete(_directory, recursive: true);

@@ -10,7 +10,7 @@ public sealed class Site : IAsyncLifetime, ICollectionFixture<Site>
 
     public IBrowser Browser { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var chromium = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
             .Select(directory => Path.Combine(directory, "chromium")).FirstOrDefault(File.Exists);
@@ -21,7 +21,7 @@ public sealed class Site : IAsyncLifetime, ICollectionFixture<Site>
         await Dev.InitializeAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Browser.CloseAsync();
         _playwright.Dispose();

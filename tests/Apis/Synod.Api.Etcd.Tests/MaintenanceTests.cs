@@ -23,10 +23,10 @@ public sealed class MaintenanceTests : IAsyncLifetime
 
     private Etcdctl Etcdctl => new(_api.Address);
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync(
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync(
         () => new EtcdApiOptions { StoreQuotaBytes = QuotaBytes, SharesOverload = () => _isOverloaded });
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Theory]
     [InlineData("", HealthCheckResponse.Types.ServingStatus.Serving)]

@@ -10,9 +10,9 @@ public sealed class RealClientTests : IAsyncLifetime
 
     private Etcdctl Etcdctl => new(_api.Address);
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync(time: new StandingTime());
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync(time: new StandingTime());
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public Task Etcdctl_puts_gets_and_deletes() => EtcdctlScenarios.PutGetDeleteAsync(Etcdctl, "p/");

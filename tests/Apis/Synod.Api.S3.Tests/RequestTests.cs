@@ -20,13 +20,13 @@ public sealed class RequestTests : IAsyncLifetime
     private readonly BlobNode _store = new(
         new BlobOptions(), new(default, new MemoryRegisters(), null!, null!, () => null, 1, () => { }));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await SendAsync("PUT", "/bucket");
         await SendAsync("PUT", Key, "old");
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData("InvalidRequest", "PUT", "/report.pdf", "content")]

@@ -37,7 +37,7 @@ public class RunningStore : IAsyncLifetime
 
     protected virtual IReadOnlyList<string> Domains => [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         NodeUrl client = new("127.0.0.1", TestPorts.Take()), peer = new("127.0.0.1", TestPorts.Take());
         _host = await NodeHost.StartAsync(
@@ -70,7 +70,7 @@ public class RunningStore : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

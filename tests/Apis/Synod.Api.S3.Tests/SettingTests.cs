@@ -15,7 +15,7 @@ public sealed class SettingTests(RunningStore store) : IClassFixture<RunningStor
     private const string Origin = "Origin: https://app.example.com";
 
     /// <summary>A node serves objects before it is ready.</summary>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         while ((await store.SendAsync("GET /minio/health/ready")).Outcome != "200")
@@ -24,7 +24,7 @@ public sealed class SettingTests(RunningStore store) : IClassFixture<RunningStor
         }
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData("Allow", "Deny")]

@@ -20,13 +20,13 @@ public sealed class ClusterTests : IAsyncLifetime
 
     private ulong _lastOid;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Task.WhenAll(StartAsync(0), StartAsync(1), StartAsync(2));
         await UntilAsync(() => _hosts.All(static host => host.Store.Status.Serving && Group(host).Status.Serving));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_hosts.Select(static host => host.StopAsync()));
         Directory.Delete(_directory, recursive: true);

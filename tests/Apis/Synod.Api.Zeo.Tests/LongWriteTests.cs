@@ -11,9 +11,9 @@ public sealed class LongWriteTests : IAsyncLifetime
 
     private readonly ServerUnderTest _server = new() { Databases = 1, RefusesLongWrites = true };
 
-    public Task InitializeAsync() => _server.InitializeAsync();
+    public ValueTask InitializeAsync() => _server.InitializeAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
     [Checklist("30")]

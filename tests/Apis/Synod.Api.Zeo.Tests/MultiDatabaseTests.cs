@@ -16,9 +16,9 @@ public sealed class MultiDatabaseTests : IAsyncLifetime
 
     private readonly ServerUnderTest _server = new() { Databases = 2 };
 
-    public Task InitializeAsync() => _server.InitializeAsync();
+    public ValueTask InitializeAsync() => _server.InitializeAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
     [Trait("Category", "Slow")]

@@ -20,9 +20,9 @@ public sealed class OverloadTests : IAsyncLifetime
 
     private long UnsentBytes => _memory.Answers.Bytes;
 
-    public Task InitializeAsync() => _server.InitializeAsync();
+    public ValueTask InitializeAsync() => _server.InitializeAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
     [Trait("Category", "Slow")]

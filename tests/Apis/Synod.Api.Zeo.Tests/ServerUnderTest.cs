@@ -39,7 +39,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal CommandWindow Window => Api.WindowOf(new ZeoDatabase(Names[0]));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var databases = Names.Take(Databases).Select(Create).ToArray();
         var (client, peer) = (FreeUrl(), _peer ??= FreeUrl());
@@ -75,7 +75,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
         await InitializeAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host!.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

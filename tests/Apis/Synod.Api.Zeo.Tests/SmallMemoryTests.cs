@@ -10,9 +10,9 @@ public sealed class SmallMemoryTests : IAsyncLifetime
     private readonly ServerUnderTest _server =
         new() { Databases = 1, Memory = new(MemoryBytes, new MemoryLedger(MemoryBytes)) };
 
-    public Task InitializeAsync() => _server.InitializeAsync();
+    public ValueTask InitializeAsync() => _server.InitializeAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
     public void A_record_above_a_twelfth_of_the_memory_is_refused()

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net.Sockets;
@@ -146,19 +145,18 @@ internal sealed class TestClient : IDisposable
 
     private void Send(object id, bool isAsync, string method, object?[] arguments)
     {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(output);
+        var writer = new MessagePackWriter();
         writer.WriteArrayHeader(4);
         Write(ref writer, id);
-        writer.Write(isAsync);
-        writer.Write(method);
+        writer.WriteBoolean(isAsync);
+        writer.WriteString(method);
         writer.WriteArrayHeader(arguments.Length);
         foreach (var argument in arguments)
         {
             Write(ref writer, argument);
         }
-        writer.Flush();
-        Write(output.WrittenSpan);
+        Write(writer.ToArray());
+        writer.Dispose();
     }
 
     /// <summary>Reads a message. Returns null if it answers no request.</summary>
@@ -201,22 +199,22 @@ internal sealed class TestClient : IDisposable
             case ulong id:
                 var bytes = new byte[8];
                 BinaryPrimitives.WriteUInt64BigEndian(bytes, id);
-                writer.Write(bytes);
+                writer.WriteBinary(bytes);
                 break;
             case int number:
-                writer.Write(number);
+                writer.WriteInt64(number);
                 break;
             case double number:
-                writer.Write(number);
+                writer.WriteDouble(number);
                 break;
             case bool truth:
-                writer.Write(truth);
+                writer.WriteBoolean(truth);
                 break;
             case string text:
-                writer.Write(text);
+                writer.WriteString(text);
                 break;
             case byte[] data:
-                writer.Write(data);
+                writer.WriteBinary(data);
                 break;
             case ReadOnlyMemory<byte> encoded:
                 writer.WriteRaw(encoded.Span);
@@ -225,15 +223,15 @@ internal sealed class TestClient : IDisposable
                 writer.WriteArrayHeader(numbers.Length);
                 foreach (var number in numbers)
                 {
-                    writer.Write(number);
+                    writer.WriteInt64(number);
                 }
                 break;
             case Dictionary<string, string> map:
                 writer.WriteMapHeader(map.Count);
                 foreach (var (key, entry) in map)
                 {
-                    writer.Write(key);
-                    writer.Write(entry);
+                    writer.WriteString(key);
+                    writer.WriteString(entry);
                 }
                 break;
             case object?[] items:
@@ -253,7 +251,7 @@ internal sealed class TestClient : IDisposable
         switch (reader.NextMessagePackType)
         {
             case MessagePackType.Nil:
-                reader.ReadNil();
+                reader.Skip();
                 return "nil";
             case MessagePackType.Boolean:
                 return reader.ReadBoolean() ? "true" : "false";
@@ -264,7 +262,7 @@ internal sealed class TestClient : IDisposable
             case MessagePackType.String:
                 return reader.ReadString()!;
             case MessagePackType.Binary:
-                var bytes = reader.ReadBytes()!.Value.ToArray();
+                var bytes = reader.ReadBinary();
                 return bytes.Length == 8
                     ? "#" + BinaryPrimitives.ReadUInt64BigEndian(bytes).ToString(CultureInfo.InvariantCulture)
                     : $"'{Encoding.UTF8.GetString(bytes)}'";

@@ -22,14 +22,14 @@ public sealed class TransactionTests : IAsyncLifetime
     private TestClient _one = null!;
     private TestClient _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _server.InitializeAsync();
         _name = _server.NewDatabase();
         (_one, _other) = (new TestClient(_server, _name), new TestClient(_server, _name));
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _one.Dispose();
         _other.Dispose();

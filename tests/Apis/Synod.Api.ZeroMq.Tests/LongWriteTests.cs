@@ -5,9 +5,9 @@ public sealed class LongWriteTests : IAsyncLifetime
 {
     private readonly ServerUnderTest _server = new() { RefusesLongWrites = true };
 
-    public Task InitializeAsync() => _server.InitializeAsync();
+    public ValueTask InitializeAsync() => _server.InitializeAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     /// <summary>Each long key counts as 150 short ones.</summary>
     [Fact]

@@ -31,7 +31,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
     internal Task ChangeAsync(Action<CommandWriter> operation) =>
         new StoreCalls(Node, RequestBytesMax).ChangeAsync(operation, Caller.Anonymous, null);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = new ZeroMqApiOptions
         {
@@ -71,7 +71,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
         await first.PutAsync("ready", "yes"); // It tries again until there is a leader.
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host!.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

@@ -7,9 +7,9 @@ public sealed class MonitoringTests : IAsyncLifetime
 {
     private ServerUnderTest Server { get; } = new();
 
-    public Task InitializeAsync() => Server.InitializeAsync();
+    public ValueTask InitializeAsync() => Server.InitializeAsync();
 
-    public Task DisposeAsync() => Server.DisposeAsync();
+    public ValueTask DisposeAsync() => Server.DisposeAsync();
 
     [Fact]
     public async Task Gauges_count_nodes_sessions_and_watches()

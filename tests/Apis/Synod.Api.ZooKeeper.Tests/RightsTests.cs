@@ -11,7 +11,7 @@ namespace Synod.Api.ZooKeeper.Tests;
 /// <summary>The port is no way around the users of the cluster.</summary>
 public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUnderTest>, IAsyncLifetime
 {
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (!server.Api.Node.Authenticator.Access.IsEnabled)
         {
@@ -23,7 +23,7 @@ public sealed class RightsTests(ServerUnderTest server) : IClassFixture<ServerUn
         }
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Theory]
     [InlineData("writer:secret", true, true)]

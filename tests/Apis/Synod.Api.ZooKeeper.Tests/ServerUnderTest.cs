@@ -6,7 +6,7 @@ using Synod.Node.Settings;
 namespace Synod.Api.ZooKeeper.Tests;
 
 /// <summary>A cluster of one node in this process.</summary>
-public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
+public sealed class ServerUnderTest : IAsyncLifetime
 {
     private readonly Lines _log = new();
     private NodeHost? _host;
@@ -61,10 +61,10 @@ public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
         {
             member.Options = member.Options with { Name = entry.Name, InitialCluster = cluster };
         }
-        await Task.WhenAll(members.Select(static each => each.InitializeAsync()));
+        await Task.WhenAll(members.Select(static each => each.InitializeAsync().AsTask()));
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await StartAsync();
         await UntilAsync(async () => await RawClient.WordAsync(Port, "isro") == "rw");
@@ -84,15 +84,13 @@ public sealed class ServerUnderTest : IAsyncLifetime, IAsyncDisposable
 
     public Task WaitForLineAsync(string text) => UntilAsync(() => Task.FromResult(HasLine(text)));
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await (_host?.DisposeAsync() ?? default);
         _log.Dispose();
         System.IO.Directory.Delete(Directory, recursive: true);
         Assert.DoesNotContain(_log.All, static line => line.StartsWith("Error", StringComparison.Ordinal));
     }
-
-    ValueTask IAsyncDisposable.DisposeAsync() => new(DisposeAsync());
 
     internal Task<RawClient> OpenAsync(int timeout = 600_000) => RawClient.OpenAsync(Port, timeout);
 

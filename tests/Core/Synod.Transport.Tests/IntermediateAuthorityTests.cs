@@ -6,7 +6,7 @@ using Synod.Transport.Tests.World;
 namespace Synod.Transport.Tests;
 
 /// <summary>The file of trusted authorities has an intermediate authority without its root.</summary>
-public sealed class IntermediateAuthorityTests : IAsyncLifetime, IDisposable
+public sealed class IntermediateAuthorityTests : IAsyncLifetime
 {
     private const string Untrusted = "not from a trusted authority";
 
@@ -53,12 +53,11 @@ public sealed class IntermediateAuthorityTests : IAsyncLifetime, IDisposable
         Assert.False(_world[2].IsUpToAll());
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _world.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _world.DisposeAsync();
         _certificates.Dispose();
         _trusted.Dispose();
         _root.Dispose();

@@ -7,7 +7,7 @@ namespace Synod.Transport.Tests;
 
 /// <summary>An authority that also signs for other machines. The called member is n2, at 127.0.0.1.</summary>
 [Trait("Category", "Slow")]
-public sealed class MemberHostTests : IAsyncLifetime, IDisposable
+public sealed class MemberHostTests : IAsyncLifetime
 {
     private readonly Certificates _certificates = new();
     private readonly PeerWorld _world = new();
@@ -83,11 +83,13 @@ public sealed class MemberHostTests : IAsyncLifetime, IDisposable
         Assert.Equal(!isAdmitted, refusal?.Message.Contains("for shop.example", StringComparison.Ordinal) == true);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _world.DisposeAsync();
-
-    public void Dispose() => _certificates.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _world.DisposeAsync();
+        _certificates.Dispose();
+    }
 
     private PeerNode StartCalled(Func<TlsSettings, TlsSettings>? change = null) => _world.Start(2, 2, options =>
     {

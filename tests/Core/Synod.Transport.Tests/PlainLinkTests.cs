@@ -6,7 +6,7 @@ using Synod.Transport.Tls;
 namespace Synod.Transport.Tests;
 
 /// <summary>Members with a secret beside members without one.</summary>
-public sealed class PlainLinkTests : IAsyncLifetime, IDisposable
+public sealed class PlainLinkTests : IAsyncLifetime
 {
     private static readonly Lazy<TlsSettings> s_secret = new(() => SecretCertificates.Derive("only members know this"));
 
@@ -68,12 +68,11 @@ public sealed class PlainLinkTests : IAsyncLifetime, IDisposable
         Assert.Equal(LinkWays.NoWay, refusal.Message);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _world.DisposeAsync().AsTask();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _world.DisposeAsync();
         _endpoints.ForEach(static endpoint => endpoint.Dispose());
         _log.Dispose();
     }

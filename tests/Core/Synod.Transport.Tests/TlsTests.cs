@@ -7,7 +7,7 @@ using Synod.Transport.Tls;
 namespace Synod.Transport.Tests;
 
 [Trait("Category", "Slow")]
-public sealed class TlsTests : IAsyncLifetime, IDisposable
+public sealed class TlsTests : IAsyncLifetime
 {
     private readonly Certificates _certificates = new();
     private readonly PeerWorld _world = new();
@@ -198,11 +198,13 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
         Assert.Equal(["vote"], called.Frames(1, PeerLane.Data));
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await _world.DisposeAsync();
-
-    public void Dispose() => _certificates.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _world.DisposeAsync();
+        _certificates.Dispose();
+    }
 
     private PeerNode Connect()
     {

@@ -1,2 +1,2 @@
 // The transport needs libzmq.
-[assembly: AssemblyTrait("Category", "System")]
+[assembly: Trait("Category", "System")]

@@ -18,14 +18,14 @@ public sealed class RegisterHostTests : IAsyncLifetime
     private readonly NodeHost?[] _nodes = new NodeHost?[3];
     private NodeHostOptions[] _options = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var members = Enumerable.Range(1, 3).Select(i => new ClusterMember($"node{i}", FreeUrl())).ToArray();
         _options = [.. members.Select(member => Options(member, members))];
         await Task.WhenAll(Enumerable.Range(0, 3).Select(StartAsync));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(node => node?.StopAsync() ?? Task.CompletedTask));
         _directory.Delete(recursive: true);

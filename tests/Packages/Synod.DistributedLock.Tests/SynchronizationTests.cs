@@ -9,9 +9,9 @@ public sealed class SynchronizationTests : IAsyncLifetime
 
     private SynodTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync();
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_lock_has_one_holder()

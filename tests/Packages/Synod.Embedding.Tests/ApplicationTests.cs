@@ -24,13 +24,13 @@ public sealed class ApplicationTests : IAsyncLifetime
     private readonly ConcurrentQueue<string> _events = new();
     private IHost[] _instances = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _instances = [.. Enumerable.Range(1, 3).Select(Create)];
         await Task.WhenAll(_instances.Select(instance => instance.StartAsync()));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_instances.Select(instance => instance.StopAsync()));
         Array.ForEach(_instances, instance => instance.Dispose());

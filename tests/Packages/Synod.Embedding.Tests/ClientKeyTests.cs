@@ -10,9 +10,9 @@ public sealed class ClientKeyTests : IAsyncLifetime
 
     private IKeys Keys => _cluster.Client.Keys;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync();
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync();
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_key_is_written_only_over_the_value_that_was_read()

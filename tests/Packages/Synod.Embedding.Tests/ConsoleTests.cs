@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Synod.Embedding.Tests;
 
 /// <summary>The console behind the authorization of an application.</summary>
-public sealed class ConsoleTests : IAsyncLifetime, IDisposable
+public sealed class ConsoleTests : IAsyncLifetime
 {
     private const string Put = """{"success":[{"request_put":{"key":"YQ==","value":"Yg=="}}]}""";
 
@@ -23,7 +23,7 @@ public sealed class ConsoleTests : IAsyncLifetime, IDisposable
 
     private SynodNode Node => _app.Services.GetRequiredService<SynodNode>();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -47,14 +47,13 @@ public sealed class ConsoleTests : IAsyncLifetime, IDisposable
         _http.BaseAddress = new Uri($"{_app.Urls.Single()}/tools/synod/");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _app.StopAsync();
         await _app.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
+        _http.Dispose();
     }
-
-    public void Dispose() => _http.Dispose();
 
     [Fact]
     public async Task Only_the_policy_of_the_application_admits_a_user()

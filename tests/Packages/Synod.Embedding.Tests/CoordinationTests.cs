@@ -12,10 +12,10 @@ public sealed class CoordinationTests : IAsyncLifetime
 
     private SynodTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
         configure: static options => options.TimeToLive = TimeSpan.FromSeconds(SecondsToLive));
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_lock_has_one_holder_and_each_gets_a_larger_token()

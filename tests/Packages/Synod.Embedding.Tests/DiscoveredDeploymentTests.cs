@@ -5,7 +5,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Synod.Client;
 using Synod.DependencyInjection;
 using Synod.Engine.Lifecycle;
-using Xunit.Abstractions;
 using static Synod.Embedding.Tests.PlatformChecks;
 
 namespace Synod.Embedding.Tests;

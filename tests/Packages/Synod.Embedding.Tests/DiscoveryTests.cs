@@ -9,7 +9,6 @@ using Synod.Engine.Lifecycle;
 using Synod.Hosting;
 using Synod.Storage.Disks;
 using Synod.Storage.Identity;
-using Xunit.Abstractions;
 using static Synod.Embedding.Tests.PlatformChecks;
 
 namespace Synod.Embedding.Tests;

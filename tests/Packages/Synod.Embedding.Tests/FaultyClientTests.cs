@@ -14,9 +14,9 @@ public abstract class FaultyClientTests : IAsyncLifetime
     /// <summary>A client without faults.</summary>
     protected SynodClient Healthy => _cluster.Client;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(1);
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(1);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
         await _cluster.DisposeAsync();

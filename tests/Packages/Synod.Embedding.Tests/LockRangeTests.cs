@@ -13,10 +13,10 @@ public sealed class LockRangeTests : IAsyncLifetime
 
     private IKeys Keys => Client.Keys;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
         1, static options => options.RequestTimeout = TimeSpan.FromMinutes(1));
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData("prefix")]

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Transport.Tls;
-using Xunit.Abstractions;
 
 namespace Synod.Embedding.Tests;
 

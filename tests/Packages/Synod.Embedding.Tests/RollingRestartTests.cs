@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Synod.Client;
 using Synod.DependencyInjection;
-using Xunit.Abstractions;
 
 namespace Synod.Embedding.Tests;
 

@@ -8,11 +8,11 @@ public sealed class StateMachineTests : IAsyncLifetime
 {
     private SynodTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
         configure: static options => options.AddStateMachine<Counter>("counter").AddStateMachine<Counter>("other")
             .RequestTimeout = TimeSpan.FromMinutes(1));
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Every_member_has_the_state_of_all_commands()

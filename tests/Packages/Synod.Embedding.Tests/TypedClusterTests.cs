@@ -21,9 +21,9 @@ public sealed partial class TypedClusterTests : IAsyncLifetime
 
     private IReadOnlyList<SynodNode> Nodes => _cluster!.Nodes;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => _cluster?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     [Fact]
     public async Task A_watch_has_a_first_state_and_each_change_through_the_failure_of_both_other_instances()

@@ -8,10 +8,10 @@ public sealed class TypedLockTests : IAsyncLifetime
 {
     private SynodTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
         configure: static options => options.AddStateMachine<Shop>("shop").RequestTimeout = TimeSpan.FromMinutes(1));
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_lost_lock_fails_each_call_and_leaves_the_request_id_free()

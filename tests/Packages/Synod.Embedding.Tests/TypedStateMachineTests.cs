@@ -10,11 +10,11 @@ public sealed class TypedStateMachineTests : IAsyncLifetime
 {
     private SynodTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(
         configure: static options => options.AddStateMachine<Shop>("shop").AddStateMachine<Inventory>("inventory")
             .RequestTimeout = TimeSpan.FromMinutes(1));
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Three_instances_reserve_no_more_than_the_stock()

@@ -6,9 +6,9 @@ public sealed class OldCopyTests : IAsyncLifetime
     private readonly ObjectStore<Till> _store = ObjectStore.InMemory<Till>();
     private readonly Bill _created = new() { Total = 1 };
 
-    public Task InitializeAsync() => _store.WriteAsync(till => till.Bills.SetAsync(1, _created));
+    public ValueTask InitializeAsync() => new(_store.WriteAsync(till => till.Bills.SetAsync(1, _created)));
 
-    public Task DisposeAsync() => _store.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
     public async Task A_change_of_an_object_that_was_read_earlier_is_refused_with_the_rest_of_its_write()

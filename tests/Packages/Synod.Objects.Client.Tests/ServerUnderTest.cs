@@ -24,7 +24,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     internal IServer Server => TcpServer.Parse(Address)[0];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var databases = Names.Select(static name => new ZeoDatabase(name)).ToArray();
         var (client, peer) = (new NodeUrl("127.0.0.1", TestPorts.Take()), new NodeUrl("127.0.0.1", TestPorts.Take()));
@@ -44,7 +44,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
             NullLoggerFactory.Instance);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host!.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

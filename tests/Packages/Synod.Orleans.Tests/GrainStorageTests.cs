@@ -21,7 +21,7 @@ public sealed class GrainStorageTests : IAsyncLifetime
     private FaultyKeys _keys = null!;
     private GrainStorage _storage = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await SynodTestCluster.StartAsync(1, static node => node.RequestTimeout = TimeSpan.FromMinutes(1));
         _keys = new FaultyKeys(_cluster.Client.Keys);
@@ -30,7 +30,7 @@ public sealed class GrainStorageTests : IAsyncLifetime
             Services.GetRequiredService<IActivatorProvider>());
     }
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(true)]

@@ -23,6 +23,7 @@ public sealed class HostingTests
         builder.UseOrleansClient(static client => client.UseSynodClustering());
         using var host = builder.Build();
         var error = await Record.ExceptionAsync(host.Services.GetRequiredService<IGatewayListProvider>().GetGateways);
+        Assert.NotNull(error);
         Assert.True(await host.Services.GetRequiredService<IClientConnectionRetryFilter>()
             .ShouldRetryConnectionAttempt(error, CancellationToken.None));
     }

@@ -15,14 +15,14 @@ public sealed class MembershipTableTests : IAsyncLifetime
     private SynodTestCluster _cluster = null!;
     private int _silos;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await SynodTestCluster.StartAsync(
             configure: static options => options.RequestTimeout = TimeSpan.FromSeconds(2));
         await Table(0).InitializeMembershipTableAsync(true); // The first request of a process can exceed the timeout.
     }
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_new_table_is_empty_and_has_version_0()

@@ -22,7 +22,7 @@ public sealed class QuotaTests : IAsyncLifetime
     private FaultyKeys _keys = null!;
     private RecordStore _records = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await SynodTestCluster.StartAsync(1, static node =>
         {
@@ -33,7 +33,7 @@ public sealed class QuotaTests : IAsyncLifetime
         _records = new RecordStore(_keys);
     }
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task History_does_not_fill_the_store_and_an_etag_survives_its_compaction()

@@ -15,10 +15,10 @@ public sealed class ReminderTableTests : IAsyncLifetime
 
     private SynodTestCluster _cluster = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _cluster = await SynodTestCluster.StartAsync(1, static node => node.RequestTimeout = TimeSpan.FromMinutes(1));
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Only_the_latest_etag_removes_a_reminder_and_no_late_request_brings_it_back()

@@ -1,5 +1,4 @@
 using Synod.Blobs.Placement;
-using Xunit.Abstractions;
 
 namespace Synod.Blobs.Tests;
 

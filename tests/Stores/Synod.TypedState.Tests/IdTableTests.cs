@@ -1,6 +1,5 @@
 using Synod.Contracts;
 using Synod.TypedState.RequestIds;
-using Xunit.Abstractions;
 
 namespace Synod.TypedState.Tests;
 

@@ -3,7 +3,6 @@ using dotnet_etcd;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Basics;
 

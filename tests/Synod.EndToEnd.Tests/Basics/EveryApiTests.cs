@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Basics;
 
 /// <summary>Three real processes serve all APIs. This needs only the SDK, so <c>./test.sh</c> runs it.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

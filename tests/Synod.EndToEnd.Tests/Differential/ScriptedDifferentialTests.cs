@@ -1,7 +1,6 @@
 using System.Text;
 using Google.Protobuf;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

@@ -1,6 +1,5 @@
 using Synod.Client;
 using Synod.EndToEnd.Tests.Security;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Locks;
 
@@ -26,9 +25,9 @@ public sealed class LockCommandTests(ITestOutputHelper output) : IAsyncLifetime
 
     private TestCluster _cluster = null!;
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(output, 1);
+    public async ValueTask InitializeAsync() => _cluster = await TestCluster.StartAsync(output, 1);
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData("kill -KILL -$holder", 137)]

@@ -1,7 +1,6 @@
 using Synod.Client;
 using Synod.Client.ZeroMq;
 using Synod.KeyValue.Tests;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Locks;
 
@@ -16,13 +15,13 @@ public sealed class MixedClientTests(ITestOutputHelper output) : IAsyncLifetime
 
     private string ZeroMqUrl => $"ipc://{_sockets}/zmq";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(output, 1, "--listen-zeromq-urls", ZeroMqUrl);
         _clients = new LockClients(_cluster.Nodes[0], ZeroMqUrl);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _clients.DisposeAsync();
         await _cluster.DisposeAsync();

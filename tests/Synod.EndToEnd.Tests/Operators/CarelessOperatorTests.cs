@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Synod.EndToEnd.Tests.Releases;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Operators;
 

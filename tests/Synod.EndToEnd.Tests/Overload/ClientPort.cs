@@ -217,17 +217,10 @@ internal sealed class ZeoPort(int number) : ClientPort("ZEO", number, "\u0002\u0
     /// <summary>A call with the id 0 has no answer.</summary>
     private static byte[] Call(int id, string method, params object?[] arguments)
     {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(output);
-        writer.WriteArrayHeader(4);
-        writer.Write(id);
-        writer.Write(id == 0);
-        writer.Write(method);
-        MessagePackSerializer.Serialize(ref writer, arguments);
-        writer.Flush();
+        var message = MessagePackSerializer.Serialize<object?[]>([id, id == 0, method, arguments]);
         var length = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(length, output.WrittenCount);
-        return [.. length, .. output.WrittenSpan];
+        BinaryPrimitives.WriteInt32BigEndian(length, message.Length);
+        return [.. length, .. message];
     }
 }
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Synod.Client.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Overload;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Overload;
 
 /// <summary>The same loads for every port of a node with all APIs in 512 MB. No load ends a store.</summary>

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Overload;
 
 /// <summary>Every protocol without HTTP has the same rule. The ports wait for it together, on one node.</summary>

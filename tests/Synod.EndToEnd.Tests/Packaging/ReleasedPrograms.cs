@@ -70,6 +70,11 @@ internal static partial class ReleasedPrograms
         }
         var version = feed.VersionOf("Synod");
         Edit(projects, text => UsePackages(text, version));
+        // The feed has only today's packages for tests.
+        const string TemplateTests = "Synod-App.Tests/Synod-App.Tests.csproj";
+        File.Copy(
+            Path.Combine(SynodExecutable.Root, "templates/content", TemplateTests), Path.Combine(template, TemplateTests),
+            overwrite: true);
 
         var solution = Path.Combine(feed.Directory, "released.slnx");
         await File.WriteAllLinesAsync(

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>Clusters of the last release are upgraded in network namespaces, while a client writes.</summary>
@@ -17,7 +15,7 @@ public sealed class ReachableUpgradeTests(ITestOutputHelper output) : IAsyncLife
     /// <summary>The flags with which the client finds the cluster, and logs in.</summary>
     private string[] _client = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _old = await RollingUpgradeTests.LastExecutableAsync();
         _present = await SynodExecutable.PathAsync();
@@ -30,7 +28,7 @@ public sealed class ReachableUpgradeTests(ITestOutputHelper output) : IAsyncLife
         ];
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
         _nodes.ForEach(node => output.WriteLine(node.Log));

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 

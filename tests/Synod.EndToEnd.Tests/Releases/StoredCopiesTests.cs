@@ -1,11 +1,10 @@
 using System.Net;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>The data directories of three voters and two learners with <c>--s3-copies 3</c> open.</summary>
 /// <remarks>The members were killed. n5 was killed earlier, so the others have chunks of its share.</remarks>
-public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Voters = 3;
     private const int Members = 5;
@@ -21,11 +20,13 @@ public sealed class StoredCopiesTests(ITestOutputHelper output) : IAsyncLifetime
     private readonly AllStores _stores = new();
     private readonly List<NodeUnderTest> _learners = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => StopLearnersAsync();
-
-    public void Dispose() => _stores.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await StopLearnersAsync();
+        _stores.Dispose();
+    }
 
     [Theory]
     [InlineData(6)]

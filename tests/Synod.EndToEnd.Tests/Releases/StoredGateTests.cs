@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>What the gate of format 9 takes from the users of 0.5.0, and what a node stores behind it.</summary>

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>n1 and n2 have removed a deleted Redis key while n3 was down. n3 still has its value.</summary>

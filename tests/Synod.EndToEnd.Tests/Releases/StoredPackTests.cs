@@ -1,5 +1,4 @@
 using Synod.EndToEnd.Tests.S3;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>The journal of one node has patches of a hash, with a time to live and a transaction among them.</summary>

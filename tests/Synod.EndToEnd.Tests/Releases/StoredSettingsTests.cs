@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Synod.EndToEnd.Tests.S3;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 

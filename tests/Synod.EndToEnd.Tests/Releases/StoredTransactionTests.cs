@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>The data directory of a node that was killed during transactions opens, and their keys agree.</summary>

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Releases;
 

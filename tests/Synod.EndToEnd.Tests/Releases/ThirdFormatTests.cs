@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Releases;
 
 /// <summary>The data directories of three killed servers of e884c282, which has no users and no S3.</summary>

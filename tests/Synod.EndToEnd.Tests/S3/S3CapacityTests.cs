@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.S3;
 
 /// <summary>The steps of docs/operate/more-members-more-space-for-s3.md.</summary>

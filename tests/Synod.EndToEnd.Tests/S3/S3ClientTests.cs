@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Amazon.S3.Transfer;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.S3;
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Amazon.S3;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.S3;
 

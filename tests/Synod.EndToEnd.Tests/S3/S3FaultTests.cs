@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Synod.EndToEnd.Tests.Disks;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.S3;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.S3;
 
 public sealed class S3WebTests(ITestOutputHelper output)

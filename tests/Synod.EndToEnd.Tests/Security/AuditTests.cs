@@ -1,5 +1,4 @@
 using Synod.Client.ZeroMq;
-using Xunit.Abstractions;
 using static Synod.EndToEnd.Tests.Security.SecuredCluster;
 
 namespace Synod.EndToEnd.Tests.Security;

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Security;
 
 /// <summary>
@@ -19,7 +17,7 @@ public sealed class CertificateHolderTests(ITestOutputHelper output) : IAsyncLif
         "--client-cert-auth",
     ];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var line in (string[])["init", "member n1", "user root stranger"])
         {
@@ -27,10 +25,10 @@ public sealed class CertificateHolderTests(ITestOutputHelper output) : IAsyncLif
         }
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_files, recursive: true);
-        return Task.CompletedTask;
+        return new(Task.CompletedTask);
     }
 
     [Fact]

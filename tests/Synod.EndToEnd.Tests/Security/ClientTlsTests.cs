@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Synod.Client;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Security;
 

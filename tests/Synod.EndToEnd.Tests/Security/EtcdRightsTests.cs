@@ -1,6 +1,5 @@
 using System.Text;
 using Synod.Protocol.Etcd;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Security;
 

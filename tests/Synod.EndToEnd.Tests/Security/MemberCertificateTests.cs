@@ -1,5 +1,4 @@
 using Synod.Objects.Client;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Security;
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Synod.Client.ZeroMq;
 using Synod.Objects.Client;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Security;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Security;
 
 /// <summary>Fixed members whose peer URLs have <c>http:</c>, with a secret or with certificates.</summary>

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests.Security;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Synod.EndToEnd.Tests.Security;
 
 public sealed class ZooKeeperTlsTests(ITestOutputHelper output)

@@ -24,9 +24,9 @@ public abstract class RowsTest : IAsyncLifetime
 
     private protected CollectedLog Log { get; } = new(static () => { });
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
         _directory.Delete(recursive: true);

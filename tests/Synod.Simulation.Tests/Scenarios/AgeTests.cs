@@ -6,7 +6,6 @@ using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulation.WholeNodes.Machines;
 using Synod.Simulation.WholeNodes.Operators;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

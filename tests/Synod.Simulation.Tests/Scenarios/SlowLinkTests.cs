@@ -5,7 +5,6 @@ using Synod.Paxos.Multi;
 using Synod.Simulation.Network;
 using Synod.Simulation.WholeNodes.Clients;
 using Synod.Simulation.WholeNodes.Life;
-using Xunit.Abstractions;
 using static Synod.Simulation.Tests.SlowCluster;
 using Answer = Synod.Simulation.WholeNodes.Clients.Answer;
 

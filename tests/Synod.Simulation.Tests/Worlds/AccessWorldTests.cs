@@ -1,7 +1,6 @@
 using Synod.Node.Settings;
 using Synod.Simulator.Catalog;
 using Synod.Simulator.Users;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

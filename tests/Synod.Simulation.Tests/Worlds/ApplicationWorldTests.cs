@@ -1,6 +1,5 @@
 using Synod.Simulator.Applications;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

@@ -4,7 +4,6 @@ using Synod.Paxos;
 using Synod.Simulation.Network;
 using Synod.Simulation.WholeNodes.Life;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

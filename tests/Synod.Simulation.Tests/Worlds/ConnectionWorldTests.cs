@@ -1,7 +1,6 @@
 using Synod.Simulation.Time;
 using Synod.Simulator.Apis;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

@@ -1,5 +1,4 @@
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

@@ -1,7 +1,6 @@
 using Synod.Engine.Lifecycle;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

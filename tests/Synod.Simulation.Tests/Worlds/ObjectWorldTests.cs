@@ -1,7 +1,6 @@
 using Synod.Simulation.Objects;
 using Synod.Simulation.Planted;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

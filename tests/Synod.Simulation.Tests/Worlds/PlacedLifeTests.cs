@@ -1,7 +1,6 @@
 using Synod.Blobs.Chunks;
 using Synod.Simulation.WholeNodes.Shares;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

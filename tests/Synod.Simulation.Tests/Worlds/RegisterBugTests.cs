@@ -1,5 +1,4 @@
 using Synod.Simulation.Planted;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

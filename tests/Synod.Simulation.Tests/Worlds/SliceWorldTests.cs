@@ -1,6 +1,5 @@
 using Synod.Simulator.Catalog;
 using Synod.Simulator.Slices;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

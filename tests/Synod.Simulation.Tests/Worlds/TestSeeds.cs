@@ -1,6 +1,5 @@
 using System.Globalization;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

@@ -1,7 +1,6 @@
 using Synod.Simulator.Catalog;
 using Synod.Simulator.Tree;
 using Synod.ZooKeeper.Protocol;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 

@@ -48,7 +48,7 @@ internal sealed class ZeoAnswers
         reader.Skip();
         HasError |= reader.ReadInt32() == ErrorFlag;
         var isAnswer = reader.ReadString() == ".reply";
-        if (reader.ReadRaw().ToArray() is [MessagePackCode.Bin8, sizeof(ulong), .. var tid])
+        if (reader.ReadRaw() is [MessagePackCode.Bin8, sizeof(ulong), .. var tid])
         {
             _lastTid = tid;
         }

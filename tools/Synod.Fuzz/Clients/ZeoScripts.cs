@@ -1,4 +1,3 @@
-using System.Buffers;
 using MessagePack;
 using Synod.Api.Zeo.Protocol;
 
@@ -73,11 +72,11 @@ internal static class ZeoScripts
 
     private static byte[] Encode(object?[] message)
     {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new MessagePackWriter(output);
+        var writer = new MessagePackWriter();
         Write(ref writer, message);
-        writer.Flush();
-        return output.WrittenSpan.ToArray();
+        var bytes = writer.ToArray();
+        writer.Dispose();
+        return bytes;
     }
 
     private static void Write(ref MessagePackWriter writer, object? value)
@@ -88,7 +87,7 @@ internal static class ZeoScripts
                 ZeoMessage.WriteId(ref writer, id);
                 break;
             case int number:
-                writer.Write(number);
+                writer.WriteInt64(number);
                 break;
             case object?[] items:
                 writer.WriteArrayHeader(items.Length);
@@ -98,7 +97,7 @@ internal static class ZeoScripts
                 }
                 break;
             default:
-                MessagePackSerializer.Serialize(ref writer, value);
+                writer.Serialize(value);
                 break;
         }
     }

@@ -90,7 +90,7 @@ internal sealed class CallDispatcher(
 
     /// <summary>Whether the client has caused an exception with arguments of wrong types.</summary>
     public static bool IsMalformed(Exception e) =>
-        e is MessagePackSerializationException or EndOfStreamException or OverflowException;
+        e is MessagePackSerializationException or OverflowException;
 }
 
 /// <summary>A method that clients can call.</summary>

@@ -30,9 +30,9 @@ internal sealed class CopyCalls(ZeoConnection connection)
         var (tid, info) = (transaction.Tid, transaction.Info);
         ZeoMessage.WriteId(ref writer, tid);
         // In a copy it must not be undone either, because earlier revisions are missing.
-        writer.Write(((char)(tid <= packedUpTo ? TransactionInfo.Packed : info.Status)).ToString());
-        writer.Write(info.User.Span);
-        writer.Write(info.Description.Span);
+        writer.WriteString(((char)(tid <= packedUpTo ? TransactionInfo.Packed : info.Status)).ToString());
+        writer.WriteBinary(info.User.Span);
+        writer.WriteBinary(info.Description.Span);
         if (info.Extension.IsEmpty)
         {
             writer.WriteMapHeader(0);
@@ -48,7 +48,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
     {
         if (revision.Data is { } data)
         {
-            writer.Write(data.Span);
+            writer.WriteBinary(data.Span);
         }
         else
         {
@@ -80,9 +80,9 @@ internal sealed class CopyCalls(ZeoConnection connection)
                         writer.WriteArrayHeader(4);
                         ZeoMessage.WriteId(ref writer, oid);
                         WriteContent(ref writer, revision);
-                        writer.Write(database.Tables.BlobChunks(oid, transaction.Tid) is not null);
+                        writer.WriteBoolean(database.Tables.BlobChunks(oid, transaction.Tid) is not null);
                     }
-                    writer.Write(next);
+                    writer.WriteInt64(next);
                 }
             });
         });
@@ -143,7 +143,7 @@ internal sealed class CopyCalls(ZeoConnection connection)
         }
         var id = request.Id; // Otherwise the callback would keep the whole message in memory.
         connection.Submit(command, outcome => connection.Answer(
-            ZeoMessage.Answer(id, (ref MessagePackWriter writer) => writer.Write(((CommandDone)outcome).IsDone))));
+            ZeoMessage.Answer(id, (ref MessagePackWriter writer) => writer.WriteBoolean(((CommandDone)outcome).IsDone))));
     }
 
     private static (ulong Tid, TransactionInfo Info, byte[] Operations) ReadTransaction(

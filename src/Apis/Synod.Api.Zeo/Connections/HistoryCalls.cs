@@ -201,7 +201,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
             ZeoMessage.WriteId(ref writer, tid);
             if (chunk is { } bytes)
             {
-                writer.Write(bytes.Span);
+                writer.WriteBinary(bytes.Span);
             }
         });
 
@@ -211,29 +211,29 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         var extension = new MessagePackReader(transaction.Info.Extension);
         var added = transaction.Info.Extension.IsEmpty || extension.TryReadNil() ? 0 : extension.ReadMapHeader();
         writer.WriteMapHeader(5 + added);
-        writer.Write(idName);
+        writer.WriteString(idName);
         if (idName == "id")
         {
             Span<byte> tid = stackalloc byte[sizeof(ulong)];
             System.Buffers.Binary.BinaryPrimitives.WriteUInt64BigEndian(tid, transaction.Tid);
-            writer.Write(Encoding.ASCII.GetBytes(Convert.ToBase64String(tid)).AsSpan());
+            writer.WriteBinary(Encoding.ASCII.GetBytes(Convert.ToBase64String(tid)).AsSpan());
         }
         else
         {
             ZeoMessage.WriteId(ref writer, transaction.Tid);
         }
-        writer.Write("time");
+        writer.WriteString("time");
         var time = TransactionTime.TimeOf(transaction.Tid) ?? DateTime.UnixEpoch;
-        writer.Write((time - DateTime.UnixEpoch).TotalSeconds);
-        writer.Write("user_name");
-        writer.Write(transaction.Info.User.Span);
-        writer.Write("description");
-        writer.Write(transaction.Info.Description.Span);
-        writer.Write("size");
-        writer.Write(size);
+        writer.WriteDouble((time - DateTime.UnixEpoch).TotalSeconds);
+        writer.WriteString("user_name");
+        writer.WriteBinary(transaction.Info.User.Span);
+        writer.WriteString("description");
+        writer.WriteBinary(transaction.Info.Description.Span);
+        writer.WriteString("size");
+        writer.WriteInt64(size);
         if (added > 0)
         {
-            writer.WriteRaw(transaction.Info.Extension.Span[(int)extension.Consumed..]);
+            writer.WriteRaw(transaction.Info.Extension.Span[(int)extension.BytesConsumed..]);
         }
     }
 
@@ -246,7 +246,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
         var filter = new List<KeyValuePair<string, byte[]>>();
         for (var left = reader.ReadMapHeader(); left > 0; left--)
         {
-            filter.Add(new(reader.ReadString() ?? "", System.Buffers.BuffersExtensions.ToArray(reader.ReadRaw())));
+            filter.Add(new(reader.ReadString() ?? "", reader.ReadRaw()));
         }
         return filter;
     }
@@ -268,7 +268,7 @@ internal sealed class HistoryCalls(ZeoConnection connection)
                     var isKey = extension.NextMessagePackType == MessagePackType.String
                         ? extension.ReadString() == pair.Key
                         : Encoding.UTF8.GetString(extension.ReadData().Span) == pair.Key;
-                    var found = System.Buffers.BuffersExtensions.ToArray(extension.ReadRaw());
+                    var found = extension.ReadRaw();
                     if (isKey)
                     {
                         return found.AsSpan().SequenceEqual(pair.Value);

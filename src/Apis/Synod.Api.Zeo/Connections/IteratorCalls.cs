@@ -131,7 +131,7 @@ internal sealed class IteratorCalls(ZeoConnection connection)
         }
         var id = _last++;
         _iterators.Add(id, iterator);
-        return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.Write(id));
+        return ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.WriteInt64(id));
     }
 
     private void WithIterator(ZeoRequest request, bool isScan, Func<ObjectDatabase, Iterator, int, byte[]?> answer)

@@ -12,9 +12,6 @@ internal sealed class ReadCalls(ZeoConnection connection)
 {
     private const uint NewOidsMax = 100;
 
-    /// <summary>The headers and ids around a loaded record.</summary>
-    private const int LoadOverheadBytesMax = 32;
-
     /// <summary>Longer records need a query. Otherwise many threads copy them before any budget counts them.</summary>
     private const int DirectLoadBytesMax = 4 * 1024 * 1024;
 
@@ -49,25 +46,25 @@ internal sealed class ReadCalls(ZeoConnection connection)
         ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
         {
             writer.WriteMapHeader(7);
-            writer.Write("length");
-            writer.Write(database.Progress.Objects);
-            writer.Write("size");
-            writer.Write(database.Progress.Bytes);
-            writer.Write("name");
-            writer.Write(connection.Database!.Name);
-            writer.Write("supportsUndo");
-            writer.Write(true);
-            writer.Write("supports_record_iternext");
-            writer.Write(true);
-            writer.Write(ClusterMark.FieldName);
-            writer.Write(connection.Cluster);
-            writer.Write("interfaces");
+            writer.WriteString("length");
+            writer.WriteInt64(database.Progress.Objects);
+            writer.WriteString("size");
+            writer.WriteInt64(database.Progress.Bytes);
+            writer.WriteString("name");
+            writer.WriteString(connection.Database!.Name);
+            writer.WriteString("supportsUndo");
+            writer.WriteBoolean(true);
+            writer.WriteString("supports_record_iternext");
+            writer.WriteBoolean(true);
+            writer.WriteString(ClusterMark.FieldName);
+            writer.WriteString(connection.Cluster);
+            writer.WriteString("interfaces");
             writer.WriteArrayHeader(Interfaces.Length);
             foreach (var name in Interfaces)
             {
                 writer.WriteArrayHeader(2);
-                writer.Write("ZODB.interfaces");
-                writer.Write(name);
+                writer.WriteString("ZODB.interfaces");
+                writer.WriteString(name);
             }
         }));
 
@@ -101,9 +98,8 @@ internal sealed class ReadCalls(ZeoConnection connection)
         revision.Data is not { } data || tables.IsRemoved(oid) ? ZeoErrors.Missing(request.Id, oid)
         : ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) =>
         {
-            writer.GetSpan(data.Length + LoadOverheadBytesMax); // Otherwise the ids would double the buffer.
             writer.WriteArrayHeader(3);
-            writer.Write(data.Span);
+            writer.WriteBinary(data.Span);
             ZeoMessage.WriteId(ref writer, revision.Tid);
             ZeoMessage.WriteIdOrNil(ref writer, end);
         });
@@ -115,7 +111,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
         connection.Query(request, linearizable: false, database =>
             !database.Tables.IsForgotten(oid)
             && database.Tables.TryGet(oid, tid, out var revision) && revision.Data is { } data
-                ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.Write(data.Span))
+                ? ZeoMessage.Answer(request.Id, (ref MessagePackWriter writer) => writer.WriteBinary(data.Span))
                 : ZeoErrors.Missing(request.Id, oid),
             recordBytes: tables => tables.TryGet(oid, tid, out var found) ? BytesOf(found) : 0);
     }
@@ -165,7 +161,7 @@ internal sealed class ReadCalls(ZeoConnection connection)
                 writer.WriteArrayHeader(4);
                 ZeoMessage.WriteId(ref writer, oid);
                 ZeoMessage.WriteId(ref writer, revision.Tid);
-                writer.Write(revision.Data!.Value.Span);
+                writer.WriteBinary(revision.Data!.Value.Span);
                 ZeoMessage.WriteIdOrNil(ref writer, tables.TryGetObjectFrom(oid + 1, out var next, out _) ? next : 0);
             })
             : ZeoErrors.Missing(request.Id, from);
@@ -193,17 +189,17 @@ internal sealed class ReadCalls(ZeoConnection connection)
             writer.WriteMapHeader(status.Count);
             foreach (var (name, value) in status)
             {
-                writer.Write(name);
+                writer.WriteString(name);
                 switch (value)
                 {
                     case long number:
-                        writer.Write(number);
+                        writer.WriteInt64(number);
                         break;
                     case bool truth:
-                        writer.Write(truth);
+                        writer.WriteBoolean(truth);
                         break;
                     default:
-                        writer.Write((string?)value);
+                        writer.WriteString((string?)value);
                         break;
                 }
             }

@@ -22,8 +22,8 @@ internal static class VoteAnswer
         {
             writer.WriteMapHeader(3);
             ZeoMessage.WriteConflictEntries(ref writer, conflict.Oid, conflict.Newest, conflict.Seen);
-            writer.Write("data");
-            writer.Write(conflict.Data.Span);
+            writer.WriteString("data");
+            writer.WriteBinary(conflict.Data.Span);
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class ZeoErrors
         ZeoMessage.Error(id, name, (ref MessagePackWriter writer) =>
         {
             writer.WriteArrayHeader(1);
-            writer.Write(text);
+            writer.WriteString(text);
         });
 
     /// <summary>The reason why a transaction cannot be committed.</summary>
@@ -53,8 +53,8 @@ internal static class ZeoErrors
         ZeoMessage.Error(id, Exceptions + name, (ref MessagePackWriter writer) =>
         {
             writer.WriteMapHeader(3);
-            writer.Write("message");
-            writer.Write(refused.Reason == VoteRefusal.Removed ? "a pack has removed the object" : null);
+            writer.WriteString("message");
+            writer.WriteString(refused.Reason == VoteRefusal.Removed ? "a pack has removed the object" : null);
             ZeoMessage.WriteConflictEntries(ref writer, refused.Oid, refused.Newest, refused.Seen);
         });
 
@@ -62,10 +62,10 @@ internal static class ZeoErrors
         ZeoMessage.Error(id, Exceptions + "MultipleUndoErrors", (ref MessagePackWriter writer) =>
         {
             writer.WriteMapHeader(1);
-            writer.Write("_errs");
+            writer.WriteString("_errs");
             writer.WriteArrayHeader(1);
             writer.WriteArrayHeader(2);
             ZeoMessage.WriteId(ref writer, oid);
-            writer.Write(reason);
+            writer.WriteString(reason);
         });
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Unicode;
 using MessagePack;
 
@@ -29,7 +28,7 @@ internal static class ZeoExtension
         switch (reader.NextMessagePackType)
         {
             case MessagePackType.String:
-                return Utf8.IsValid(reader.ReadStringSequence().GetValueOrDefault().ToArray());
+                return Utf8.IsValid(reader.ReadRaw(reader.ReadStringHeader()));
             case MessagePackType.Array or MessagePackType.Map:
                 var isMap = reader.NextMessagePackType == MessagePackType.Map;
                 var isValid = depth < DepthMax;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using MessagePack;
 using Synod.Objects.Storage;
@@ -44,7 +43,7 @@ internal static class ZeoMessage
         Create(id, ErrorFlag, ReplyName, (ref MessagePackWriter writer) =>
         {
             writer.WriteArrayHeader(2);
-            writer.Write(name);
+            writer.WriteString(name);
             data(ref writer);
         });
 
@@ -67,18 +66,18 @@ internal static class ZeoMessage
     {
         writer.WriteArrayHeader(1);
         writer.WriteMapHeader(2);
-        writer.Write("length");
-        writer.Write(progress.Objects);
-        writer.Write("size");
-        writer.Write(progress.Bytes);
+        writer.WriteString("length");
+        writer.WriteInt64(progress.Objects);
+        writer.WriteString("size");
+        writer.WriteInt64(progress.Bytes);
     });
 
     /// <summary>Writes a number of an object or a transaction.</summary>
     public static void WriteId(ref MessagePackWriter writer, ulong id)
     {
-        writer.WriteBinHeader(sizeof(ulong));
-        BinaryPrimitives.WriteUInt64BigEndian(writer.GetSpan(sizeof(ulong)), id);
-        writer.Advance(sizeof(ulong));
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, id);
+        writer.WriteBinary(bytes);
     }
 
     public static void WriteIdOrNil(ref MessagePackWriter writer, ulong id)
@@ -113,9 +112,9 @@ internal static class ZeoMessage
     /// <summary>Writes the two map entries that describe a conflict.</summary>
     public static void WriteConflictEntries(ref MessagePackWriter writer, ulong oid, ulong newest, ulong seen)
     {
-        writer.Write("oid");
+        writer.WriteString("oid");
         WriteId(ref writer, oid);
-        writer.Write("serials");
+        writer.WriteString("serials");
         writer.WriteArrayHeader(2);
         WriteId(ref writer, newest);
         WriteId(ref writer, seen);
@@ -123,17 +122,22 @@ internal static class ZeoMessage
 
     private static byte[] Create(ReadOnlyMemory<byte> id, int flag, string name, ValueWriter value)
     {
-        var output = new ArrayBufferWriter<byte>();
-        output.Advance(output.GetSpan(LengthBytes)[..LengthBytes].Length);
-        var writer = new MessagePackWriter(output);
-        writer.WriteArrayHeader(4);
-        writer.WriteRaw(id.Span);
-        writer.Write(flag);
-        writer.Write(name);
-        value(ref writer);
-        writer.Flush();
-        var message = output.WrittenSpan.ToArray();
-        BinaryPrimitives.WriteInt32BigEndian(message, message.Length - LengthBytes);
-        return message;
+        var writer = new MessagePackWriter();
+        try
+        {
+            writer.WriteArrayHeader(4);
+            writer.WriteRaw(id.Span);
+            writer.WriteInt32(flag);
+            writer.WriteString(name);
+            value(ref writer);
+            var message = new byte[LengthBytes + writer.BytesWritten];
+            BinaryPrimitives.WriteInt32BigEndian(message, message.Length - LengthBytes);
+            writer.WriteTo(message.AsSpan(LengthBytes));
+            return message;
+        }
+        finally
+        {
+            writer.Dispose();
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using MessagePack;
@@ -26,11 +25,11 @@ internal readonly record struct ZeoRequest(
         {
             throw new MessagePackSerializationException("a message has four parts");
         }
-        var id = ReadLabel(ref reader).ToArray();
+        var id = ReadLabel(ref reader);
         var isAsync = reader.NextMessagePackType == MessagePackType.Boolean ? reader.ReadBoolean() : reader.ReadInt64() != 0;
         var method = new MessagePackReader(ReadLabel(ref reader)).ReadString() ?? "";
         var count = reader.NextMessagePackType == MessagePackType.Array ? reader.ReadArrayHeader() : 0;
-        return new ZeoRequest(id, !isAsync, method, message[(int)reader.Consumed..], count);
+        return new ZeoRequest(id, !isAsync, method, message[(int)reader.BytesConsumed..], count);
     }
 
     /// <summary>Returns a reader at the first argument.</summary>
@@ -39,18 +38,12 @@ internal readonly record struct ZeoRequest(
     /// <summary>Checks every length in a message, so that later reads of its arguments meet no wrong one.</summary>
     private static int LengthOfValue(ReadOnlyMemory<byte> message)
     {
-        try
-        {
-            return (int)new MessagePackReader(message).ReadRaw().Length;
-        }
-        catch (ArgumentOutOfRangeException e)
-        {
-            // The library reads a length of 2 GiB or more as a negative number.
-            throw new MessagePackSerializationException("a text or a byte string is longer than its message", e);
-        }
+        var reader = new MessagePackReader(message);
+        reader.Skip();
+        return (int)reader.BytesConsumed;
     }
 
-    private static ReadOnlySequence<byte> ReadLabel(ref MessagePackReader reader) =>
+    private static byte[] ReadLabel(ref MessagePackReader reader) =>
         reader.ReadRaw() is { Length: <= LabelBytesMax } label
             ? label
             : throw new MessagePackSerializationException($"its id or method has more than {LabelBytesMax} bytes");
@@ -77,7 +70,7 @@ internal static class ArgumentReading
     {
         MessagePackType.Nil => reader.TryReadNil() ? default(ReadOnlyMemory<byte>) : default,
         MessagePackType.String => Encoding.Latin1.GetBytes(reader.ReadString() ?? ""),
-        _ => reader.ReadBytes() is { } bytes ? bytes.ToArray() : default(ReadOnlyMemory<byte>),
+        _ => reader.ReadBinary(),
     };
 
     /// <summary>Reads the map that a client adds to a transaction. Other values count as none.</summary>
@@ -85,7 +78,7 @@ internal static class ArgumentReading
     {
         var isMap = reader.NextMessagePackType == MessagePackType.Map;
         var encoded = reader.ReadRaw();
-        return isMap ? encoded.ToArray() : default;
+        return isMap ? encoded : default;
     }
 
     /// <summary>Reads a truth value, which clients also send as a number.</summary>

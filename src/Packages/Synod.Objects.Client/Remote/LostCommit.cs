@@ -65,7 +65,7 @@ internal sealed class LostCommit(ServerList servers, TimeSpan timeout, string id
                 (ref MessagePackWriter writer) =>
                 {
                     writer.WriteNumber(write.Oid);
-                    writer.Write(HistoryMax);
+                    writer.WriteInt64(HistoryMax);
                 },
                 FindTransaction, CancellationToken.None).ConfigureAwait(false);
             // A transaction that is taken for lost runs again, so this must not be a guess.

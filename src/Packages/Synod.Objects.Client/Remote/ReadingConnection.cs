@@ -80,7 +80,7 @@ internal sealed class ReadingConnection : IAsyncDisposable
 
     /// <summary>Returns numbers for new objects.</summary>
     public Task<ulong[]> ReserveOidsAsync(int count, CancellationToken cancellationToken) => _connection.CallAsync(
-        new(), "new_oids", 1, (ref MessagePackWriter writer) => writer.Write(count),
+        new(), "new_oids", 1, (ref MessagePackWriter writer) => writer.WriteInt64(count),
         static (ref MessagePackReader reader) =>
         {
             var oids = new ulong[reader.ReadArrayHeader()];
@@ -104,9 +104,9 @@ internal sealed class ReadingConnection : IAsyncDisposable
             return null;
         }
         reader.ReadArrayHeader();
-        var data = reader.ReadBytes().GetValueOrDefault().ToArray();
+        var data = reader.ReadBinary();
         var stored = new StoredObject(reader.ReadNumber(), data);
-        if (reader.IsNil)
+        if (reader.NextMessagePackType == MessagePackType.Nil)
         {
             _cache.Add(oid, stored); // There is no newer record.
         }

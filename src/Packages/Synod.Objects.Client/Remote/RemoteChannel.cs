@@ -104,8 +104,8 @@ internal sealed class RemoteChannel(ServerList servers, ObjectStoreOptions optio
                 new(), "pack", 2,
                 (ref MessagePackWriter writer) =>
                 {
-                    writer.Write((upTo - DateTimeOffset.UnixEpoch).TotalSeconds);
-                    writer.Write(true);
+                    writer.WriteDouble((upTo - DateTimeOffset.UnixEpoch).TotalSeconds);
+                    writer.WriteBoolean(true);
                 },
                 static (ref MessagePackReader _) => true, cancellationToken,
                 Timeout.InfiniteTimeSpan).ConfigureAwait(false); // The answer comes after the work.

@@ -25,13 +25,13 @@ internal sealed class ZeoCommit(ZeoConnection connection, Changes changes, strin
         var frames = new ZeoFrames().Add(0, "tpc_begin", 6, (ref MessagePackWriter writer) =>
         {
             writer.WriteInt32(Number);
-            writer.Write(ReadOnlySpan<byte>.Empty); // the user
-            writer.Write(ReadOnlySpan<byte>.Empty); // the description
+            writer.WriteBinary(ReadOnlySpan<byte>.Empty); // the user
+            writer.WriteBinary(ReadOnlySpan<byte>.Empty); // the description
             writer.WriteMapHeader(1);
-            writer.Write(IdName);
-            writer.Write(id);
+            writer.WriteString(IdName);
+            writer.WriteString(id);
             writer.WriteNil();
-            writer.Write(" ");
+            writer.WriteString(" ");
         });
         foreach (var write in changes.Writes)
         {
@@ -39,7 +39,7 @@ internal sealed class ZeoCommit(ZeoConnection connection, Changes changes, strin
             {
                 writer.WriteNumber(write.Oid);
                 writer.WriteNumber(write.Seen);
-                writer.Write(write.Data.Span);
+                writer.WriteBinary(write.Data.Span);
                 writer.WriteInt32(Number);
             });
         }

@@ -58,8 +58,8 @@ internal sealed class ZeoConnection : IAsyncDisposable
         new ZeoFrames().AddVersion(), "register", 2,
         (ref MessagePackWriter writer) =>
         {
-            writer.Write(storage);
-            writer.Write(false);
+            writer.WriteString(storage);
+            writer.WriteBoolean(false);
         },
         (ref MessagePackReader reader) =>
         {

@@ -20,7 +20,6 @@ internal sealed class ZeoFrames
     public static ReadOnlySpan<byte> Version => "M5"u8;
 
     private readonly ArrayBufferWriter<byte> _frames = new();
-    private readonly ArrayBufferWriter<byte> _frame = new();
 
     /// <summary>All frames.</summary>
     public ReadOnlyMemory<byte> Written => _frames.WrittenMemory;
@@ -31,7 +30,8 @@ internal sealed class ZeoFrames
     /// <summary>Adds the version.</summary>
     public ZeoFrames AddVersion()
     {
-        Add(Version);
+        AddLength(Version.Length);
+        _frames.Write(Version);
         return this;
     }
 
@@ -42,24 +42,29 @@ internal sealed class ZeoFrames
     /// <param name="arguments">Writes them.</param>
     public ZeoFrames Add(int id, string method, int count, ArgumentWriter arguments)
     {
-        _frame.ResetWrittenCount();
-        var writer = new MessagePackWriter(_frame);
-        writer.WriteArrayHeader(4);
-        writer.Write(id);
-        writer.Write(id == 0);
-        writer.Write(method);
-        writer.WriteArrayHeader(count);
-        arguments(ref writer);
-        writer.Flush();
-        Add(_frame.WrittenSpan);
-        return this;
+        var writer = new MessagePackWriter();
+        try
+        {
+            writer.WriteArrayHeader(4);
+            writer.WriteInt32(id);
+            writer.WriteBoolean(id == 0);
+            writer.WriteString(method);
+            writer.WriteArrayHeader(count);
+            arguments(ref writer);
+            AddLength((int)writer.BytesWritten);
+            writer.WriteTo(_frames);
+            return this;
+        }
+        finally
+        {
+            writer.Dispose();
+        }
     }
 
-    private void Add(ReadOnlySpan<byte> frame)
+    private void AddLength(int length)
     {
-        BinaryPrimitives.WriteInt32BigEndian(_frames.GetSpan(sizeof(int)), frame.Length);
+        BinaryPrimitives.WriteInt32BigEndian(_frames.GetSpan(sizeof(int)), length);
         _frames.Advance(sizeof(int));
-        _frames.Write(frame);
     }
 }
 
@@ -69,9 +74,9 @@ internal static class NumberEncoding
     /// <summary>Writes a number.</summary>
     public static void WriteNumber(this ref MessagePackWriter writer, ulong number)
     {
-        writer.WriteBinHeader(sizeof(ulong));
-        BinaryPrimitives.WriteUInt64BigEndian(writer.GetSpan(sizeof(ulong)), number);
-        writer.Advance(sizeof(ulong));
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
+        writer.WriteBinary(bytes);
     }
 
     /// <summary>Reads a number, or 0 if there is none.</summary>
@@ -79,14 +84,8 @@ internal static class NumberEncoding
         reader.TryReadNil() ? 0 : reader.ReadNumber();
 
     /// <summary>Reads a number.</summary>
-    public static ulong ReadNumber(this ref MessagePackReader reader)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        if (reader.ReadBytes() is not { Length: sizeof(ulong) } sent)
-        {
-            throw new MessagePackSerializationException("a number of an object or a transaction has 8 bytes");
-        }
-        sent.CopyTo(bytes);
-        return BinaryPrimitives.ReadUInt64BigEndian(bytes);
-    }
+    public static ulong ReadNumber(this ref MessagePackReader reader) =>
+        reader.ReadBinary() is { Length: sizeof(ulong) } bytes
+            ? BinaryPrimitives.ReadUInt64BigEndian(bytes)
+            : throw new MessagePackSerializationException("a number of an object or a transaction has 8 bytes");
 }

@@ -12,7 +12,7 @@ public sealed class ElectionCallTests : IAsyncLifetime
     private static readonly ByteString Name = ByteString.CopyFromUtf8("post");
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await RunningApi.OpenAsync();
         foreach (var lease in new[] { 1, 2 })
@@ -23,7 +23,7 @@ public sealed class ElectionCallTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task The_first_candidate_leads_and_the_next_one_follows_when_it_resigns()

@@ -10,9 +10,9 @@ public sealed class LockCallTests : IAsyncLifetime
     private const string UnlockPath = "/v3lockpb.Lock/Unlock";
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync();
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task The_key_of_a_lock_is_its_name_and_its_lease_in_hexadecimal_digits()

@@ -14,7 +14,7 @@ namespace Synod.Api.Etcd.Tests;
 
 /// <summary>Calls with the same lease share one key. Each call here acts as if it ran on another member.</summary>
 [Trait("Category", "Slow")]
-public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
+public sealed class RepeatedLockTests : IAsyncLifetime
 {
     private const long Other = 1;
     private const long Mine = 2;
@@ -31,7 +31,7 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         new StoreAccess(_node, Caller.Anonymous),
         new WaiterLeases(new LeaseRenewals(_node, TimeProvider.System), TimeProvider.System), TimeProvider.System);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         foreach (var lease in new[] { Other, Mine })
         {
@@ -39,12 +39,11 @@ public sealed class RepeatedLockTests : IAsyncLifetime, IDisposable
         }
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _givesUp.Dispose();
         _node.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     [Theory]

@@ -12,13 +12,13 @@ public sealed class InlineCallTests : IAsyncLifetime
     private StrictClient _client = null!;
     private int _stream = -1;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await RunningApi.OpenAsync();
         _client = await StrictClient.ConnectAsync(_api);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _api.DisposeAsync();

@@ -17,7 +17,7 @@ public sealed class StreamErrorTests : IAsyncLifetime
     private RunningApi _api = null!;
     private StrictClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await RunningApi.OpenAsync(
             http: new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"], StreamsPerConnectionMax = StreamsMax });
@@ -26,7 +26,7 @@ public sealed class StreamErrorTests : IAsyncLifetime
         await _client.UntilAsync(() => _client[1].Fields.Count > 0);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _api.DisposeAsync();

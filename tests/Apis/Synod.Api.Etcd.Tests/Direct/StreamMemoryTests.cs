@@ -13,13 +13,13 @@ public sealed class StreamMemoryTests : IAsyncLifetime
     private RunningApi _api = null!;
     private int _stream = -1;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await RunningApi.OpenAsync(() => new EtcdApiOptions { OpenCallsMax = 32, AnswersBytesMax = 512 << 10 });
         await _api.Client.PutAsync("long", new string('v', 60_000));
     }
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Theory]
     [InlineData(DirectType, "long", 20)]

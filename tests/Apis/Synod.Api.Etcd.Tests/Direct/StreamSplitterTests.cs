@@ -12,7 +12,7 @@ using static Synod.Api.Etcd.Tests.Direct.RequestFrames;
 namespace Synod.Api.Etcd.Tests.Direct;
 
 /// <summary>The splitter without sockets and without Kestrel.</summary>
-public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnectionOwner
+public sealed class StreamSplitterTests : IAsyncLifetime, IConnectionOwner
 {
     private readonly SingleNode _node = new();
     private readonly StandingTime _time = new();
@@ -306,16 +306,12 @@ public sealed class StreamSplitterTests : IAsyncLifetime, IDisposable, IConnecti
         Assert.InRange(closed, Seeds / 10, Seeds * 9 / 10);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _services.Dispose();
         await _host.DisposeAsync();
-    }
-
-    public void Dispose()
-    {
         _node.Dispose();
         _ended.Dispose();
     }

@@ -10,9 +10,9 @@ public sealed class GatewayTests : IAsyncLifetime
     private static readonly HttpClient s_http = new();
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync();
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Theory]
     [Trait("Category", "System")]

@@ -14,9 +14,9 @@ public sealed class SocketTests : IAsyncLifetime
     private static readonly HttpMessageInvoker s_http = new(new SocketsHttpHandler());
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync();
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Theory]
     [InlineData("1.1")]

@@ -22,9 +22,9 @@ public sealed class AnswerBudgetTests : IAsyncLifetime
 
     private RunningApi Api => _opened!;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _observers.ForEach(static observer => observer.Dispose());
         if (_opened is not null)

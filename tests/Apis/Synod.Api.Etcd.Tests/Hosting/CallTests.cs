@@ -16,9 +16,9 @@ public sealed class CallTests : IAsyncLifetime
 
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync();
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task A_header_has_cluster_member_revision_and_round()

@@ -90,7 +90,7 @@ public sealed class IncomingBytesTests
         await client.SendAsync(Encoding.ASCII.GetBytes(
             "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 999999\r\n\r\n{\"key\":\""
             + new string('A', HeldBytes)));
-        await CompeteAsync(api, Record.ExceptionAsync(() => client.ReceiveAsync(new byte[1])));
+        await CompeteAsync(api, Record.ExceptionAsync(() => client.ReceiveAsync(new byte[1])).AsTask());
     }
 
     /// <summary>Kestrel cannot read again after a body has ended while examined bytes of it were kept.</summary>

@@ -17,13 +17,13 @@ public sealed class LeaderRequirementTests : IAsyncLifetime
     private RunningApi _api = null!;
     private volatile bool _isStalled;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync(() => new EtcdApiOptions
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync(() => new EtcdApiOptions
     {
         LeaderLossGrace = TimeSpan.FromMilliseconds(1),
         IsStalled = () => _isStalled,
     });
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task A_watch_ends_and_one_without_the_requirement_continues()

@@ -13,9 +13,9 @@ public sealed class LeaseCallTests : IAsyncLifetime
     private const string Service = "/etcdserverpb.Lease/";
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync(time: new StandingTime());
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync(time: new StandingTime());
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task A_grant_has_the_requested_id_and_at_least_the_minimum_time_to_live()

@@ -19,7 +19,7 @@ public sealed class RangeStreamTests : IAsyncLifetime
 
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await RunningApi.OpenAsync(static () => new() { ClientReadMax = Deadlines.Call });
         await OnStoreAsync(static store =>
@@ -36,7 +36,7 @@ public sealed class RangeStreamTests : IAsyncLifetime
         });
     }
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task The_merged_messages_equal_the_answer_of_a_range()

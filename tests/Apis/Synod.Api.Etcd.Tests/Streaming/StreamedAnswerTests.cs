@@ -29,7 +29,7 @@ public sealed class StreamedAnswerTests : IAsyncLifetime
 
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await RunningApi.OpenAsync(static () => new EtcdApiOptions
         {
@@ -44,7 +44,7 @@ public sealed class StreamedAnswerTests : IAsyncLifetime
         }
     }
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task Several_ranges_at_once_exceed_the_budget_with_and_without_Kestrel()

@@ -14,9 +14,9 @@ public sealed class WatchStreamTests : IAsyncLifetime
 
     private RunningApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await RunningApi.OpenAsync();
+    public async ValueTask InitializeAsync() => _api = await RunningApi.OpenAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     internal static WatchRequest CreateOf(string key, string end = "", Action<WatchCreateRequest>? also = null)
     {

@@ -13,9 +13,9 @@ public sealed class CommandClockTests : IAsyncLifetime
         Options = new() { AgreedTime = () => Interlocked.Decrement(ref _unknownReadings) < 0 ? 1_000_000 : null },
     };
 
-    public Task InitializeAsync() => _server.InitializeAsync();
+    public ValueTask InitializeAsync() => _server.InitializeAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
     [InlineData("SET k v EXAT 9000")]

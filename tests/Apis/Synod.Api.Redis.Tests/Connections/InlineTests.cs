@@ -13,7 +13,7 @@ using Synod.Registers.Requests;
 namespace Synod.Api.Redis.Tests.Connections;
 
 /// <summary>Which commands avoid the thread pool. The test ends each request in place of the core.</summary>
-public sealed class InlineTests : IAsyncLifetime, IRegisterNode, IDisposable
+public sealed class InlineTests : IAsyncLifetime, IRegisterNode
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
 
@@ -24,7 +24,7 @@ public sealed class InlineTests : IAsyncLifetime, IRegisterNode, IDisposable
 
     string? IRegisterNode.Fault => null;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var endpoint = _host.Add(new RedisApi(
             this, new RedisApiOptions { ListenUrls = ["redis://127.0.0.1:0"] }, NullLoggerFactory.Instance));
@@ -32,10 +32,9 @@ public sealed class InlineTests : IAsyncLifetime, IRegisterNode, IDisposable
         _client = new RespClient(new Uri(endpoint.Addresses[0]).Port);
     }
 
-    public Task DisposeAsync() => _host.DisposeAsync().AsTask();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _host.DisposeAsync();
         _client.Dispose();
         _submitted.Dispose();
     }

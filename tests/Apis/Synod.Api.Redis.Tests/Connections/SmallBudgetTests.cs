@@ -12,7 +12,7 @@ using Synod.Node.Limits;
 namespace Synod.Api.Redis.Tests.Connections;
 
 /// <summary>On an idle node, no command gets TRYAGAIN, even if it is larger than the whole budget.</summary>
-public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SmallBudgetTests : IAsyncLifetime
 {
     private const int BudgetBytes = 2 << 20;
 
@@ -26,7 +26,7 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
 
     private MemoryShare Answers => _clients.Claim("answers", 0, 0);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = new RedisApiOptions
         {
@@ -41,8 +41,6 @@ public sealed class SmallBudgetTests : IAsyncLifetime, IAsyncDisposable
         _client = new RespClient(_port = new Uri(endpoint.Addresses[0]).Port);
         _client.Ask("SET", "k", Value);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync()
     {

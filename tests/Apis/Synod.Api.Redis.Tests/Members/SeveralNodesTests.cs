@@ -11,7 +11,7 @@ using Synod.Registers.Requests;
 namespace Synod.Api.Redis.Tests.Members;
 
 /// <summary>Three APIs with real relays and shared registers. The clock of the relays moves only on request.</summary>
-public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SeveralNodesTests : IAsyncLifetime
 {
     private readonly RelayNetwork _network = new();
     private readonly MemoryRegisters _registers = new(new RedisChanges(), TimeProvider.System);
@@ -22,7 +22,7 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
     private Timer? _turns;
     private int[] _ports = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var endpoints = Enumerable.Range(0, 3).Select(node => _host.Add(CreateApi(node))).ToList();
         await _host.StartAsync();
@@ -30,8 +30,6 @@ public sealed class SeveralNodesTests : IAsyncLifetime, IAsyncDisposable
         _network.Run(RelayNetwork.ElectionTimeout);
         _turns = new Timer(_ => Change(static () => { }, seconds: 0), null, 0, period: 2);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public async ValueTask DisposeAsync()
     {

@@ -16,7 +16,7 @@ public sealed class RealRedis : IAsyncLifetime
 
     public string DataDirectory => _directory.FullName;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var program = Path.Combine(_directory.FullName, "redis-server");
         File.CreateSymbolicLink(program, "/usr/bin/redis-check-rdb");
@@ -37,7 +37,7 @@ public sealed class RealRedis : IAsyncLifetime
         Assert.Fail("redis-server did not start");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _process!.Kill();
         await _process.WaitForExitAsync();

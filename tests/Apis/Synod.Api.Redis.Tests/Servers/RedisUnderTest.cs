@@ -23,7 +23,7 @@ public sealed class RedisUnderTest : IAsyncLifetime
     /// <summary>The port for Redis clients.</summary>
     public int Port { get; private set; }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var api = new RedisApi(Registers, Options with { ListenUrls = ["redis://127.0.0.1:0"] }, Loggers);
         _host.Poller = Polling.Poller;
@@ -34,7 +34,7 @@ public sealed class RedisUnderTest : IAsyncLifetime
         Assert.StartsWith("http://127.0.0.1:", Assert.Single(_host.Addresses), StringComparison.Ordinal);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
         Polling.Dispose();

@@ -3,7 +3,6 @@ using System.IO.Compression;
 using Synod.Api.ZooKeeper.Import;
 using Synod.Hosting.Backup;
 using Synod.ZooKeeper;
-using Xunit.Abstractions;
 
 namespace Synod.Api.ZooKeeper.Tests.Differential;
 

@@ -6,7 +6,7 @@ using Synod.Hosting.Http;
 
 namespace Synod.Hosting.Tests.Http;
 
-public sealed class BlockedPageTests : IAsyncLifetime, IDisposable
+public sealed class BlockedPageTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -19,15 +19,14 @@ public sealed class BlockedPageTests : IAsyncLifetime, IDisposable
     public BlockedPageTests() => _host = new HttpHost(
         new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"] }, NullLoggerFactory.Instance, _deadlines);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _released.TrySetResult();
         await _host.DisposeAsync();
+        _http.Dispose();
     }
-
-    public void Dispose() => _http.Dispose();
 
     [Fact]
     public async Task Scrapes_end_while_a_gauge_blocks_and_succeed_afterwards()

@@ -14,9 +14,9 @@ public sealed class HttpHostTests : IAsyncLifetime
     private readonly List<PathApi> _apis = [new("first"), new("second")];
     private HttpHost _host = null!;
 
-    public async Task InitializeAsync() => _host = await StartAsync(_apis);
+    public async ValueTask InitializeAsync() => _host = await StartAsync(_apis);
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public ValueTask DisposeAsync() => _host.DisposeAsync();
 
     [Theory]
     [InlineData(1)]

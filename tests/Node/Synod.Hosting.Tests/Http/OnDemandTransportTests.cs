@@ -11,7 +11,7 @@ using Synod.Hosting.Tests.Threads;
 namespace Synod.Hosting.Tests.Http;
 
 /// <summary>The API only hands its connection to the test.</summary>
-public abstract class OnDemandTransportTests(bool isPolled) : IAsyncLifetime, IDisposable
+public abstract class OnDemandTransportTests(bool isPolled) : IAsyncLifetime
 {
     private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
@@ -25,7 +25,7 @@ public abstract class OnDemandTransportTests(bool isPolled) : IAsyncLifetime, ID
     private readonly PollingThread _polling = new();
     private ConnectionEndpoint _endpoint = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _host.Poller = isPolled ? _polling.Poller : null;
         _endpoint = _host.Add((IConnectionApi)_api);
@@ -33,13 +33,11 @@ public abstract class OnDemandTransportTests(bool isPolled) : IAsyncLifetime, ID
         await _host.StartAsync();
     }
 
-    public Task DisposeAsync() => _host.DisposeAsync().AsTask();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _host.DisposeAsync();
         _client.Dispose();
         _polling.Dispose();
-        GC.SuppressFinalize(this);
     }
 
     [Fact]

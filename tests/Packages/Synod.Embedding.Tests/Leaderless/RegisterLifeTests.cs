@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Synod.DependencyInjection;
-using Xunit.Abstractions;
 using static Synod.Embedding.Tests.Leaderless.RegisterCluster;
 
 namespace Synod.Embedding.Tests.Leaderless;

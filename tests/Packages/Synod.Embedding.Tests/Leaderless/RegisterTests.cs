@@ -23,9 +23,9 @@ public sealed class RegisterCluster : IAsyncLifetime
         options.TimeToLive = TimeSpan.FromHours(1);
     }
 
-    public async Task InitializeAsync() => Cluster = await SynodTestCluster.StartAsync(3, Patiently);
+    public async ValueTask InitializeAsync() => Cluster = await SynodTestCluster.StartAsync(3, Patiently);
 
-    public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 }
 
 [Trait("Category", "Slow")]

@@ -9,9 +9,9 @@ public sealed class CoordinationRecipeTests : IAsyncLifetime
 
     private SynodClient Client => _cluster.Client;
 
-    public async Task InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(1);
+    public async ValueTask InitializeAsync() => _cluster = await SynodTestCluster.StartAsync(1);
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_former_holder_is_told_to_stop_and_cannot_overwrite_the_report()

@@ -1,7 +1,6 @@
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 using Synod.Registers.Scans;
-using Xunit.Abstractions;
 
 namespace Synod.Registers.Tests.Cluster;
 

@@ -5,7 +5,6 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Synod.Contracts.Typed;
 using Synod.TypedState.Tests.Histories;
-using Xunit.Abstractions;
 
 namespace Synod.TypedState.Tests.Values;
 

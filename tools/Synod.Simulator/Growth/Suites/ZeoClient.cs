@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
 using MessagePack;
-using MessagePack.Formatters;
-using MessagePack.Resolvers;
 
 namespace Synod.Simulator.Growth.Suites;
 
@@ -9,9 +7,6 @@ namespace Synod.Simulator.Growth.Suites;
 internal sealed class ZeoClient(PipeClient connection)
 {
     private const byte ErrorFlag = 2;
-
-    private static readonly MessagePackSerializerOptions Plain =
-        new(CompositeResolver.Create(PrimitiveObjectFormatter.Instance));
 
     public static byte[] IdOf(long number)
     {
@@ -34,7 +29,7 @@ internal sealed class ZeoClient(PipeClient connection)
         while (true)
         {
             var bytes = await ReceiveAsync();
-            switch ((object[])MessagePackSerializer.Deserialize<object>(bytes, Plain))
+            switch ((object[])MessagePackSerializer.Deserialize<object>(bytes))
             {
                 case [_, ErrorFlag, ".reply", _]:
                     throw new InvalidOperationException($"{method}: {MessagePackSerializer.ConvertToJson(bytes)}");
@@ -46,7 +41,7 @@ internal sealed class ZeoClient(PipeClient connection)
 
     public void Close() => connection.Close();
 
-    private Task CallAsync(object?[] message) => SendAsync(MessagePackSerializer.Serialize<object>(message, Plain));
+    private Task CallAsync(object?[] message) => SendAsync(MessagePackSerializer.Serialize<object>(message));
 
     private Task SendAsync(byte[] message)
     {
