@@ -1,3 +1,4 @@
+using Synod.Simulation.WholeNodes;
 using static Synod.Simulation.Tests.LedCluster;
 
 namespace Synod.Simulation.Tests;
@@ -13,6 +14,11 @@ public sealed class DistantSpareTests
     public void A_spare_counts_if_its_control_probe_has_had_no_time() => Run(async cluster =>
     {
         var leader = cluster.Leader;
+        // Each log elects its own leader.
+        cluster.Members.ForEach(
+            member => member.Process!.Find(NodeWorld.Group)!.Log!.TransferLeadership(leader.Process!.Record.Node));
+        await cluster.PassAsync(2);
+        Assert.Equal([leader], cluster.Leaders);
         foreach (var (from, to, link) in cluster.World.Network.All())
         {
             if (from != leader.Index && to != leader.Index)
