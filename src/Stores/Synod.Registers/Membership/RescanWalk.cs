@@ -183,7 +183,8 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
         var position = new int[listing.Pages.Length];
         while (ScanExchange.TryLowest(listing.Pages, position, out var key))
         {
-            var newest = ScanExchange.TakeNewest(listing.Pages, position, key, out var holders);
+            var holders = HoldersOfNewBallots(listing.Pages, position, key.Span);
+            var newest = ScanExchange.TakeNewest(listing.Pages, position, key, out _);
             entries.Add(newest);
             if (!IsWritten(newest.Accepted, holders))
             {
@@ -202,8 +203,27 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     }
 
     /// <summary>
-    /// Whether the new members have chosen a register. A read without a write is not enough, also for a deleted one:
-    /// they could have missed the value that the old members hold.
+    /// Their ballots may differ, as they do while a client writes. Each value under a new ballot follows all that the
+    /// old members have chosen.
+    /// </summary>
+    private MemberSet HoldersOfNewBallots(ScanPage?[] pages, int[] position, ReadOnlySpan<byte> key)
+    {
+        var holders = MemberSet.Empty;
+        for (var place = 0; place < pages.Length; place++)
+        {
+            if (pages[place] is { } page && position[place] < page.Entries.Count
+                && page.Entries[position[place]] is var entry && entry.Key.Span.SequenceEqual(key)
+                && entry.Accepted.Round > survey.HighestOldRound)
+            {
+                holders = holders.With(place);
+            }
+        }
+        return holders;
+    }
+
+    /// <summary>
+    /// Whether a quorum of the new members holds a register. A read without a write is not enough, also for a
+    /// deleted one: they could have missed the value that the old members hold.
     /// </summary>
     private bool IsWritten(Ballot newest, MemberSet holders) =>
         newest.Round > survey.HighestOldRound && context.Configuration.Quorums.IsPhase2Quorum(holders);
