@@ -38,7 +38,7 @@ internal static class ScriptCopy
                   *Simulator.dll) echo "100 passed, 0 failed" ;;
                   publish) echo >>builds; mkdir "$6"; install /dev/null "$6/synod"
                     echo ": build $(wc -l <builds), native $NativeExecutable" >"$6/synod" ;;
-                  *) echo 10.0 ;;
+                  *) echo 11.0 ;;
                 esac
                 END
                 chmod +x bin/*; export PATH=$PWD/bin:$PATH; unset NativeExecutable NativeDebugSymbols TESTED_SYNOD

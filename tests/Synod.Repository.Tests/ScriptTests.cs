@@ -42,7 +42,7 @@ public sealed class ScriptTests
                 touch Directory.Build.props Directory.Packages.props global.json bin/gcc bin/objcopy
                 cat >bin/dotnet <<'END'
                 #!/usr/bin/env bash
-                [ "$1" = publish ] || { echo 10.0; exit; }
+                [ "$1" = publish ] || { echo 11.0; exit; }
                 echo "$NativeExecutable" >>builds
                 [ "$NativeExecutable" = false ] || { {{nativeBuild}}; }
                 mkdir "$6"; install /dev/null "$6/synod"
