@@ -28,7 +28,7 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
             var replaced = MemberAsync(cluster, "replace", old.Name, added.Name, added.PeerUrl);
             added.Start([.. Existing, .. Apis(added.Name)]);
             await replaced;
-            Assert.Equal(1, await old.ExitAsync());
+            Assert.Equal(2, await old.ExitAsync());
             Assert.True(old.HasLine("removed from the cluster"), old.Log);
             Assert.False(old.HasLine(" FATAL "), old.Log);
             await cluster.ForgetAsync(old);
@@ -192,7 +192,7 @@ public sealed class MembershipTests(ITestOutputHelper output) : IDisposable
         await MemberAsync(cluster, "remove", removed.Name);
         await cluster.Nodes[0].WaitForLineAsync("configuration 3: n1, n2");
         removed.Start();
-        Assert.Equal(1, await removed.ExitAsync());
+        Assert.Equal(2, await removed.ExitAsync());
         Assert.True(removed.HasLine("removed from the cluster"));
     }
 

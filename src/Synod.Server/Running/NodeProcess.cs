@@ -91,7 +91,7 @@ internal static class NodeProcess
         catch (NodeStartException e)
         {
             log.StartRefused(e.Message);
-            return e.IsMistakeInSettings ? SynodCommandLine.ExitCodeUsage : SynodCommandLine.ExitCodeFailure;
+            return e.IsMistakeInSettings ? SynodCommandLine.ExitCodeUsage : ExitCodeOf(e.Message);
         }
         catch (Exception e) when (DescribeStartFailure(e) is { } problem)
         {
@@ -128,9 +128,7 @@ internal static class NodeProcess
                 {
                     log.Ending(fault);
                 }
-                return fault == ExposureRule.ClusterIsOpenText
-                    ? SynodCommandLine.ExitCodeUsage
-                    : SynodCommandLine.ExitCodeFailure;
+                return ExitCodeOf(fault);
             }
             var reason = await stop.ConfigureAwait(false);
             log.Stopping(reason);
@@ -144,6 +142,11 @@ internal static class NodeProcess
             reports.Waits(reason);
         }
     }
+
+    /// <summary>The shipped unit does not restart a node that ends as after a mistake in its settings.</summary>
+    private static int ExitCodeOf(string fault) => fault is ExposureRule.ClusterIsOpenText or MemberList.RemovedText
+        ? SynodCommandLine.ExitCodeUsage
+        : SynodCommandLine.ExitCodeFailure;
 
     /// <summary>A signal ends the start, because a node may wait long for its cluster.</summary>
     private static async Task<NodeHost> StartAsync(NodeHostOptions options, ILoggerFactory loggers, Task stop)

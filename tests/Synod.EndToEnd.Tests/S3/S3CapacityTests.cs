@@ -24,7 +24,7 @@ public sealed class S3CapacityTests(ITestOutputHelper output)
         Assert.Matches(@"\nn4 +attic +\d\d %", await WaitForStatusAsync("can lose 2 disks now"));
 
         Assert.Contains("The others have the content of n4", await SynodAsync("member", "remove", "n4"));
-        Assert.Equal(1, await learner.ExitAsync());
+        Assert.Equal(2, await learner.ExitAsync());
         Assert.All(voters, voter => Assert.Equal(Objects, S3Cluster.ChunksOf(voter).Length));
         await AssertObjectsAsync(voters[0]);
 
