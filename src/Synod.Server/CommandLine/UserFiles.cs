@@ -45,12 +45,15 @@ internal static class UserFiles
     }
 
     /// <summary>Reads a file in the notation of <c>--config-file</c>.</summary>
-    public static Dictionary<string, string> ReadSettings(string path)
+    public static Dictionary<string, string> ReadSettings(string path) =>
+        ParseSettings(Use(() => ReadText(path)), path);
+
+    public static Dictionary<string, string> ParseSettings(string content, string path)
     {
         Dictionary<string, string> values = new(StringComparer.Ordinal);
         try
         {
-            foreach (var (name, text, _) in SettingsFile.Read(Use(() => ReadText(path)), out _))
+            foreach (var (name, text, _) in SettingsFile.Read(content, out _))
             {
                 if (text is null || values.ContainsKey(name))
                 {
@@ -66,7 +69,10 @@ internal static class UserFiles
         return values;
     }
 
-    public static void WriteSettings(string path, string comment, IEnumerable<KeyValuePair<string, string>> values)
+    public static void WriteSettings(string path, string comment, IEnumerable<KeyValuePair<string, string>> values) =>
+        Write(path, TextOf(comment, values));
+
+    public static string TextOf(string comment, IEnumerable<KeyValuePair<string, string>> values)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         var yaml = new Emitter(text, new EmitterSettings().WithNewLine("\n"));
@@ -84,13 +90,13 @@ internal static class UserFiles
         yaml.Emit(new MappingEnd());
         yaml.Emit(new DocumentEnd(isImplicit: true));
         yaml.Emit(new StreamEnd());
-        Write(path, $"# {comment}\n{text}");
+        return $"# {comment}\n{text}";
     }
 
     /// <summary>Replaces a file in one step. Only its owner can read it.</summary>
     public static void Write(string path, string text) => Write(path, Encoding.UTF8.GetBytes(text));
 
-    private static void Write(string path, byte[] content) => Use(() =>
+    public static void Write(string path, byte[] content) => Use(() =>
     {
         PrivateFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         using (var file = PrivateFiles.Open(path + ".new", FileMode.Create))

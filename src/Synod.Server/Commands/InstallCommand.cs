@@ -2,9 +2,6 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using Synod.Hosting;
-using Synod.Hosting.Machines;
-using Synod.Node.Backup;
-using Synod.Node.Directories;
 using Synod.Server.CommandLine;
 using Synod.Server.Serving;
 using Synod.Server.Setup;
@@ -28,7 +25,7 @@ internal static class InstallCommand
         {
             folder, init, restore, isDry, anywhere,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async (parsed, _) =>
         {
             string[] founding = (parsed.GetValue(init), parsed.GetValue(restore)) switch
             {
@@ -42,10 +39,21 @@ internal static class InstallCommand
             {
                 throw new UserErrorException(["this needs root and systemd; --dry-run shows its steps"]);
             }
-            var installation = UserFiles.Use(
-                () => Survey(parsed.GetRequiredValue(folder), founding, parsed.GetValue(anywhere)));
+            var installation = await SurveyAsync(parsed.GetRequiredValue(folder), founding, parsed.GetValue(anywhere))
+                .ConfigureAwait(false);
             var output = parsed.InvocationConfiguration.Output;
-            foreach (var words in installation.Commands())
+            var commands = installation.Commands();
+            if (installation.ReplacesProgram)
+            {
+                // A repeated installation would take an interrupted copy for the program.
+                commands.InsertRange(0,
+                [
+                    ["rm", "-rf", Installation.NextProgram], ["mkdir", "-p", Installation.NextProgram],
+                    ["cp", "-RH", .. ProgramFolder.Own.ForCopy(founding.Skip(1)), Installation.NextProgram],
+                    .. Installation.ProgramTrial,
+                ]);
+            }
+            foreach (var words in commands)
             {
                 output.WriteLine($"+ {string.Join(' ', words.Select(ShellWord.Of))}");
                 if (runs)
@@ -53,60 +61,58 @@ internal static class InstallCommand
                     Run(words, installation);
                 }
             }
+            if (ProgramFolder.KeptNote(installation, offered: null) is { } note)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"synod: {note}");
+            }
             output.WriteLine(runs ? installation.Outcome : "Nothing was changed.");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
     }
 
-    private static Installation Survey(string given, string[] founding, bool ignoresAddress)
+    private static async Task<Installation> SurveyAsync(string given, string[] founding, bool ignoresAddress)
     {
         var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(UserPath.Resolve(given)));
         var file = Path.Combine(folder, Installation.SettingsName);
         var settings = File.Exists(file) ? UserFiles.ReadSettings(file) : [];
-        if (!settings.ContainsKey(ServeSettings.Name) || !settings.TryGetValue(ServeSettings.DataDirectory, out var own))
+        if (!settings.ContainsKey(ServeSettings.Name) || !settings.ContainsKey(ServeSettings.DataDirectory))
         {
             throw new UserErrorException([$"{given} is no folder of a member, such as members/n1 of synod setup new"]);
         }
-        var stamp = FolderStamp.Read(Path.Combine(folder, FolderStamp.Name));
-        if (stamp == 0 || MemberAddress.HostOf(settings) is not { } host)
+        var stamp = FolderStamp.Read(folder);
+        if (stamp.Own == 0 || MemberAddress.HostOf(settings) is not { } host)
         {
             throw new UserErrorException([$"{given} is incomplete; run synod setup update, and copy it again"]);
         }
-        var present = File.Exists(Installation.SettingsFile) ? UserFiles.ReadSettings(Installation.SettingsFile) : [];
-        var hasMember = present.TryGetValue(ServeSettings.DataDirectory, out var data) && HasMember(data);
-        if (own != Installation.DataDirectory && !HasMember(own))
+        var files = MemberFiles.Of(settings, Path.Combine(folder, "certs"));
+        var survey = new MachineSurvey("this machine", AskAsync);
+        var machine = await survey.CompleteAsync(new(folder, settings)).ConfigureAwait(false);
+        var isAccepted = ignoresAddress || host == MemberAddress.HostOf(machine.InstalledSettings);
+        var isUpgrade = ProgramFolder.Own.IsForMembers && !ProgramFolder.Own.IsInstalledOn(machine)
+            && !ProgramFolder.IsNewer(machine.InstalledVersion);
+        return machine with
         {
-            // The service's user gets the directory, so it must not have the files of other programs.
-            NewDirectory.RequireEmpty(new LocalMachine().Files, own);
-        }
-        var hasPackage = File.Exists($"/lib/systemd/system/{Installation.UnitName}");
-        var backups = settings.GetValueOrDefault(BackupSettings.Folder);
-        var hasProgram = hasPackage || File.Exists(Installation.Executable);
-        var isAccepted = ignoresAddress || host == MemberAddress.HostOf(present);
-        var installation = new Installation(folder, settings)
-        {
-            Program = hasProgram ? null : ProgramFolder.Own.ForCopy(founding.Skip(1)),
-            HasLink = File.Exists(Installation.Link),
+            ReplacesProgram = !machine.HasPackage && (!machine.HasProgram || isUpgrade),
             AddressProblem = isAccepted ? null : MemberAddress.ProblemOf(host, MemberAddress.OfMachine()),
             Stamp = stamp,
-            HasUser = OperatingSystem.IsLinux() && ExitCodeOf(["getent", "passwd", Installation.User]) == 0,
-            HasPackage = hasPackage,
-            MissingBackups = Directory.Exists(backups) ? null : backups,
-            Present = hasMember ? present : null,
+            Certificate = files.CertificateId,
+            Revoked = [.. machine.Revoked, .. files.RevokedIds],
             Founding = founding,
-            HasData = HasMember(own),
-            IsRunning = Directory.Exists("/run/synod"), // The RuntimeDirectory of the unit.
-        };
-        return installation with
-        {
-            HasFounded = File.Exists(installation.FoundedFile),
-            InstalledStamp = FolderStamp.Read(installation.StampFile),
         };
     }
 
-    private static bool HasMember(string directory) =>
-        DamagedFiles.IdentityNames.Any(name => File.Exists(Path.Combine(directory, name)));
+    private static async Task<string> AskAsync(string line)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return ""; // A dry run shows the steps for an empty machine.
+        }
+        var result = await Process.RunAndCaptureTextAsync("/bin/sh", ["-c", line]).ConfigureAwait(false);
+        return result.ExitStatus.ExitCode == 0
+            ? result.StandardOutput.TrimEnd('\n')
+            : throw new IOException(result.StandardError.Trim());
+    }
 
     private static void Run(string[] words, Installation installation)
     {
@@ -114,7 +120,7 @@ internal static class InstallCommand
         {
             var advice = (words, installation) switch
             {
-                (["systemctl", "start", ..], { HasData: false, HasFounded: false, Founding: [] }) =>
+                (["systemctl", "start", ..], { HasData: false, FoundedFrom: null, Founding: [] }) =>
                     "journalctl -u synod shows the cause. Only if the cluster has never begun, run systemctl stop "
                     + "synod, and repeat this command with --init or --restore",
                 (["systemctl", "start", ..], _) =>
@@ -129,7 +135,7 @@ internal static class InstallCommand
     /// <summary>The output of a founding is discarded, because it advises the steps that follow.</summary>
     private static int ExitCodeOf(string[] words)
     {
-        var isQuiet = words is ["getent", ..] or [_, "init" or "restore", ..];
+        var isQuiet = words is [_, "init" or "restore", ..];
         var start = new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = isQuiet };
         // The service will not have these variables, so they must not change its founding.
         foreach (var name in start.Environment.Keys.Where(IsSetting).ToList())

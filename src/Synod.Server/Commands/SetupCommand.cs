@@ -11,11 +11,12 @@ internal sealed class SetupCommand
     private const string Examples = """
         Examples:
           synod setup new prod n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --serve redis,s3
-          scp -r synod prod/members/n1 10.0.0.1:     for each member
-          sudo synod/synod setup install n1 --init   on its machine; --init only for a new cluster
-          synod status --profile prod
+          synod setup deploy --profile prod          installs and founds it, through ssh
+          synod setup update --profile prod --set log-format=json --add n4=10.0.0.4 --remove n1
+          synod setup deploy --profile prod          changes what differs, one member at a time
 
-        With that profile, synod member and synod user write the folders of further members and of applications.
+        To upgrade, run the deployment with the new program. With the profile, synod user writes the folders of
+        applications.
         """;
 
     private readonly Option<string[]> _serve = new("--serve")
@@ -35,11 +36,16 @@ internal sealed class SetupCommand
         var setup = new SetupCommand();
         var command = new Command("setup", "Write and install the files of a secure cluster.")
         {
-            setup.New(), InstallCommand.Build(), setup.Update(),
+            setup.New(), setup.Update(), DeployCommand.Deploy(), DeployCommand.Recover(), DeployCommand.Stop(),
+            InstallCommand.Build(),
         };
         HelpWithExamples.AddTo(command, Examples);
         return command;
     }
+
+    /// <exception cref="UserErrorException">The command has no such profile.</exception>
+    public static ClusterFolder FolderOf(ParseResult parsed) => ClusterFolder.Of(Profile.Of(parsed.CommandResult))
+        ?? throw new UserErrorException(["name the folder of synod setup new in --profile or SYNOD_PROFILE"]);
 
     private Command New()
     {
@@ -65,26 +71,21 @@ internal sealed class SetupCommand
             {
                 throw new UserErrorException([$"name a folder before the members: synod setup new prod {target} ..."]);
             }
-            var earlier = parsed.GetValue(from) is { } old ? new ClusterFolder(UserPath.Resolve(old)) : null;
+            var old = parsed.GetValue(from) is { } given ? UserPath.Resolve(given) : null;
+            var earlier = old is null ? null : new ClusterFolder(old);
             var founders = parsed.GetRequiredValue(members).SelectMany(ClusterPlan.Split).Select(PlannedMember.Parse);
             var plan = WithChoices(earlier?.ReadPlan() ?? ClusterPlan.Empty, parsed).ForNewCluster(founders);
             var folder = new ClusterFolder(target);
             folder.Create(plan, earlier);
             var output = parsed.InvocationConfiguration.Output;
             output.WriteLine($"{target} has the keys of the whole cluster. Keep it safe, and away from the members.");
-            if (earlier is not null)
+            if (old is not null)
             {
-                output.WriteLine("First run this on each old member: systemctl disable --now synod");
-                output.WriteLine("Wait until their leases and sessions have run out: a restored member starts at once.");
+                output.WriteLine($"First run: synod setup stop {ShellWord.Of(old)}");
+                output.WriteLine("Wait until its leases and sessions have run out: a restored member starts at once.");
             }
-            PrintSteps(output, folder, plan, earlier is null ? " --init" : " --restore FILE");
-            output.WriteLine($"Then run: synod status --profile {ShellWord.Of(target)}");
-            var oldNames = earlier?.ReadPlan().Members.Select(static member => member.Name) ?? [];
-            foreach (var names in oldNames.GroupBy(name => plan.Members.Any(member => member.Name == name)))
-            {
-                output.WriteLine($"Revoke the old keys: synod certs revoke {string.Join(' ', names)}"
-                    + $"{(names.Key ? " --earlier" : "")} --profile {ShellWord.Of(target)}");
-            }
+            var restore = earlier is null ? "" : " --restore FILE";
+            output.WriteLine($"Then run: synod setup deploy --profile {ShellWord.Of(target)}{restore}");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
@@ -92,18 +93,37 @@ internal sealed class SetupCommand
 
     private Command Update()
     {
-        var renews = new Option<bool>("--renew") { Description = "Issue new certificates for the members and root." };
-        var command = new Command("update", "Write the folders again, with new settings or certificates.")
+        var renews = new Option<bool>("--renew")
         {
-            Profile.CreateOption(), _serve, _set, renews,
+            Description = "Issue new certificates for the members, root and the applications.",
         };
-        command.SetAction(parsed =>
+        var add = new Option<string[]>("--add") { Description = "A new member.", HelpName = "name=host" };
+        var remove = new Option<string[]>("--remove")
         {
-            var folder = ClusterFolder.Of(Profile.Of(parsed.CommandResult))
-                ?? throw new UserErrorException(["name the folder of synod setup new in --profile or SYNOD_PROFILE"]);
-            var plan = WithChoices(folder.ReadPlan(), parsed);
-            folder.Write(plan, parsed.GetValue(renews));
-            PrintSteps(parsed.InvocationConfiguration.Output, folder, plan, "");
+            Description = "A member that leaves, after the new ones vote.",
+            HelpName = "name",
+        };
+        var command = new Command("update", "Change the settings, certificates or members in the folder.")
+        {
+            Profile.CreateOption(), _serve, _set, add, remove, renews,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            var folder = FolderOf(parsed);
+            using var turn = await folder.LockAsync().ConfigureAwait(false);
+            var plan = MemberChanges.Wishing(
+                WithChoices(folder.ReadPlan(), parsed),
+                (parsed.GetValue(add) ?? []).SelectMany(ClusterPlan.Split).Select(PlannedMember.Parse),
+                (parsed.GetValue(remove) ?? []).SelectMany(ClusterPlan.Split));
+            var users = parsed.GetValue(renews) ? folder.RenewAll(plan) : [];
+            folder.Write(plan);
+            var output = parsed.InvocationConfiguration.Output;
+            foreach (var user in users)
+            {
+                var delivery = folder.DeliveryTo(user) ?? $"give it its files in {folder.CertificatesDirectory}";
+                output.WriteLine($"{user} has a new certificate: {delivery}");
+            }
+            output.WriteLine("The folder is written. To bring the machines there, run: synod setup deploy");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
@@ -111,21 +131,4 @@ internal sealed class SetupCommand
 
     private ClusterPlan WithChoices(ClusterPlan plan, ParseResult parsed) =>
         plan.With((parsed.GetValue(_serve) ?? []).SelectMany(ClusterPlan.Split), parsed.GetValue(_set) ?? []);
-
-    private static void PrintSteps(TextWriter output, ClusterFolder folder, ClusterPlan plan, string founding)
-    {
-        output.WriteLine("Copy each member's folder to its machine, and install it there as root:");
-        var isFirst = founding.Length > 0;
-        if (isFirst)
-        {
-            output.WriteLine("(synod is the program's folder. With the Debian package, leave that folder out.)");
-        }
-        foreach (var member in plan.Members)
-        {
-            var host = new Uri(member.PeerUrl.ToString()).Host + ":";
-            var copied = (isFirst ? "synod " : "") + ShellWord.Of(folder.FolderOfMember(member.Name));
-            output.WriteLine($"  scp -r {copied} {ShellWord.Of(host)}");
-            output.WriteLine($"      {(isFirst ? "synod/" : "")}synod setup install {member.Name}{founding}");
-        }
-    }
 }

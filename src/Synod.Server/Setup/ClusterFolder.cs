@@ -2,9 +2,17 @@ using System.CommandLine;
 using Synod.KeyValue.Access;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
+using Synod.Server.Trust;
 using Synod.Transport.Tls;
 
 namespace Synod.Server.Setup;
+
+/// <summary>How the cluster of a new folder begins.</summary>
+internal enum FoundingKind
+{
+    Init,
+    Restore,
+}
 
 /// <summary>
 /// The operator's folder: the plan and the authority. The profile and the folders of members and users follow from
@@ -13,13 +21,21 @@ namespace Synod.Server.Setup;
 internal sealed class ClusterFolder(string path)
 {
     public const string NameRule = "a name has up to 64 letters, digits and inner - _ . @, and is not ca";
+    public const string Generated = "Written by synod setup. Change it with synod setup update.";
 
     private const int NameCharactersMax = 64;
-    private const string Generated = "Written by synod setup. Change it with synod setup update.";
 
     public string CertificatesDirectory => Path.Combine(path, "certs");
 
     public bool Exists => File.Exists(PlanFile) && Directory.Exists(FolderOfMember(""));
+
+    /// <summary>Null as soon as any command has seen the cluster. No deployment founds it from then on.</summary>
+    public FoundingKind? Founding =>
+        File.Exists(FoundingFile) && Enum.TryParse<FoundingKind>(UserFiles.ReadText(FoundingFile), out var kind)
+            ? kind
+            : null;
+
+    private string FoundingFile => Path.Combine(path, "unfounded");
 
     private string PlanFile => Path.Combine(path, "cluster.yaml");
 
@@ -71,7 +87,7 @@ internal sealed class ClusterFolder(string path)
     {
         if (Directory.Exists(FolderOfMember(name)))
         {
-            return $"copy {FolderOfMember(name)} to its machine, and run there: sudo synod setup install {name}";
+            return $"synod setup deploy installs {FolderOfMember(name)}";
         }
         if (name == AccessState.Root)
         {
@@ -93,12 +109,7 @@ internal sealed class ClusterFolder(string path)
     {
         plan.Validate();
         earlier?.Check(plan);
-        ProgramFolder.Own.RequireOutside(path);
-        if (Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any())
-        {
-            throw new IOException($"{path} is not empty; name a new folder, or run synod setup update");
-        }
-        PrivateFiles.CreateDirectory(path);
+        CreateDirectory();
         if (earlier is null)
         {
             Authority.Create(DateTimeOffset.UtcNow, TimeSpan.FromDays(CertsCommand.AuthorityDays));
@@ -107,15 +118,66 @@ internal sealed class ClusterFolder(string path)
         {
             CopyAll(earlier.CertificatesDirectory, CertificatesDirectory);
             earlier.Users().ForEach(user => PrivateFiles.CreateDirectory(FolderOfUser(user)));
+            RevokeMembersOf(earlier.ReadPlan());
+            Renew([AccessState.Root, .. plan.Members.Where(HasCertificate).Select(static member => member.Name)]);
         }
-        Write(plan, renews: earlier is not null);
+        Write(plan);
+        UserFiles.Write(FoundingFile, $"{(earlier is null ? FoundingKind.Init : FoundingKind.Restore)}");
     });
+
+    public void CreateDirectory() => UserFiles.Use(() =>
+    {
+        ProgramFolder.Own.RequireOutside(path);
+        if (Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any())
+        {
+            throw new IOException($"{path} is not empty; name a new folder, or run synod setup update");
+        }
+        PrivateFiles.CreateDirectory(path);
+    });
+
+    public void EndFounding() => UserFiles.Use(() => File.Delete(FoundingFile));
+
+    /// <summary>Issues new certificates for the members, root, and all users that are not revoked.</summary>
+    /// <returns>Those users.</returns>
+    public List<string> RenewAll(ClusterPlan plan)
+    {
+        if (new ReplacementFiles(CertificatesDirectory) is { HasBegun: true, HasBridge: false, AreClientsReady: false })
+        {
+            throw new UserErrorException(
+                "clients with the old authority would refuse new certificates. Finish its replacement, which renews "
+                + "all; synod setup deploy says how",
+                SynodCommandLine.ExitCodeFailure);
+        }
+        Check(plan);
+        var users = Issued.Users().Except([AccessState.Root]).ToList();
+        Renew([.. plan.Members.Where(HasCertificate).Select(static member => member.Name), AccessState.Root, .. users]);
+        return users;
+    }
+
+    /// <summary>A certificate keeps further hosts that the operator has given it, such as a load balancer.</summary>
+    public void Renew(List<string> names)
+    {
+        names.ForEach(name => CheckIssue(name, Issued.HostsOf(name)));
+        names.ForEach(name => Issue(name, Issued.HostsOf(name)));
+    }
+
+    /// <summary>Revokes the certificates of a removed member. The members add their new list to the cluster.</summary>
+    public void Retire(PlannedMember member)
+    {
+        var plan = ReadPlan();
+        if (plan.Retired.Contains(member))
+        {
+            Revoke(member.Name);
+            Forget(member.Name, isMember: true);
+            Write(plan with { Retired = [.. plan.Retired.Except([member])] });
+        }
+    }
 
     /// <summary>Finds what would stop <see cref="Write"/>, before a command changes the cluster.</summary>
     public void Check(ClusterPlan plan)
     {
         plan.Validate();
-        foreach (var member in plan.Members.Where(member => !HasCertificate(member)))
+        foreach (var member in plan.Members.Union(plan.Adding).Where(member => !HasCertificate(member)))
         {
             CheckIssue(member.Name, [member.Host]);
         }
@@ -137,27 +199,19 @@ internal sealed class ClusterFolder(string path)
     }
 
     /// <summary>Stores the plan, and writes all that follows from it.</summary>
-    /// <param name="plan">The plan.</param>
-    /// <param name="renews">Whether the members and root get new certificates even if they have fitting ones.</param>
-    public void Write(ClusterPlan plan, bool renews = false)
+    public void Write(ClusterPlan plan)
     {
         Check(plan);
         UserFiles.WriteSettings(PlanFile, Generated, plan.ToFile());
         foreach (var member in plan.Members)
         {
-            if (renews || !HasCertificate(member))
+            if (!HasCertificate(member))
             {
-                Renew(member);
+                Issue(member.Name, CertsCommand.HostsIn($"={member.Host}"));
             }
-            var folder = FolderOfMember(member.Name);
-            var settings = plan.SettingsOf(member);
-            UserFiles.WriteSettings(Path.Combine(folder, Installation.SettingsName), Generated, settings);
-            UserFiles.Write(Path.Combine(folder, Installation.UnitName), Installation.ReadUnit());
-            UserFiles.Write(Path.Combine(folder, Installation.PathsName), Installation.PathsOf(settings));
-            UserFiles.CopyInto(Path.Combine(folder, "certs"), FilesOf(member.Name));
-            FolderStamp.Advance(folder, DateTimeOffset.UtcNow);
+            MemberFiles.Of(plan.SettingsOf(member), CertificatesDirectory).Write(FolderOfMember(member.Name));
         }
-        if (renews || !File.Exists(Authority.CertificateFileOf(AccessState.Root)))
+        if (!File.Exists(Authority.CertificateFileOf(AccessState.Root)))
         {
             Issue(AccessState.Root, []);
         }
@@ -176,6 +230,7 @@ internal sealed class ClusterFolder(string path)
             Issue(name, []);
         }
         WriteUser(name, ReadPlan());
+        EndFounding();
         return isNew;
     }
 
@@ -227,9 +282,22 @@ internal sealed class ClusterFolder(string path)
 
     private bool HasCertificate(PlannedMember member) => Issued.HostsOf(member.Name).Contains(member.Host);
 
-    /// <summary>The certificate keeps further hosts that the operator has given it, such as a load balancer.</summary>
-    private void Renew(PlannedMember member) => Issue(
-        member.Name, HasCertificate(member) ? Issued.HostsOf(member.Name) : CertsCommand.HostsIn($"={member.Host}"));
+    /// <summary>The old machines keep their keys, which would otherwise open the restored cluster.</summary>
+    private void RevokeMembersOf(ClusterPlan earlier)
+    {
+        foreach (var member in earlier.Members.Union(earlier.Retired))
+        {
+            Revoke(member.Name);
+        }
+    }
+
+    private void Revoke(string name)
+    {
+        if (Issued.HasUnrevoked(name))
+        {
+            UserFiles.Use(() => Authority.Revoke(name, DateTimeOffset.UtcNow));
+        }
+    }
 
     private void CheckIssue(string name, string[] hosts)
     {

@@ -16,6 +16,9 @@ internal sealed record ClusterPlan(
 {
     private const string MembersKey = "members";
     private const string ProtocolsKey = "serve";
+    private const string AddingKey = "adding";
+    private const string RemovingKey = "removing";
+    private const string RetiredKey = "retired";
     private const int TokenDigits = 16;
 
     /// <summary>ZeroMQ is missing, because it has no TLS.</summary>
@@ -40,18 +43,64 @@ internal sealed record ClusterPlan(
     public static string[] Split(string list) =>
         list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    public static ClusterPlan Of(Dictionary<string, string> file) => new(
-        [.. Split(file.GetValueOrDefault(MembersKey, "")).Select(PlannedMember.Parse)],
-        Split(file.GetValueOrDefault(ProtocolsKey, "")),
-        Empty.Shared.AddRange(file).RemoveRange([MembersKey, ProtocolsKey]));
+    /// <summary>The members that a deployment adds, until they vote.</summary>
+    public IReadOnlyList<PlannedMember> Adding { get; init; } = [];
 
-    public IEnumerable<KeyValuePair<string, string>> ToFile() =>
-        [new(MembersKey, string.Join(',', Members)), new(ProtocolsKey, string.Join(',', Protocols)), .. Shared];
+    /// <summary>The members that a deployment removes.</summary>
+    public IReadOnlyList<string> Removing { get; init; } = [];
+
+    /// <summary>The removed members whose service and certificates a deployment must still end.</summary>
+    public IReadOnlyList<PlannedMember> Retired { get; init; } = [];
+
+    public static ClusterPlan Of(Dictionary<string, string> file)
+    {
+        var shared = Empty.Shared.AddRange(file)
+            .RemoveRange([MembersKey, ProtocolsKey, AddingKey, RemovingKey, RetiredKey]);
+        return new(MembersIn(MembersKey), Split(file.GetValueOrDefault(ProtocolsKey, "")), shared)
+        {
+            Adding = MembersIn(AddingKey),
+            Removing = Split(file.GetValueOrDefault(RemovingKey, "")),
+            Retired = MembersIn(RetiredKey),
+        };
+
+        PlannedMember[] MembersIn(string key) =>
+            [.. Split(file.GetValueOrDefault(key, "")).Select(PlannedMember.Parse)];
+    }
+
+    /// <summary>The plan from which the settings of a member follow.</summary>
+    /// <exception cref="UserErrorException">They do not name that member.</exception>
+    public static ClusterPlan OfSettings(IReadOnlyDictionary<string, string> settings)
+    {
+        var members = settings.GetValueOrDefault(ServeSettings.InitialCluster, "");
+        var plan = Empty with
+        {
+            Members = [.. Split(members).Select(PlannedMember.Parse)],
+            Protocols = [.. from api in s_apis where settings.ContainsKey(api.Value.ListenSetting) select api.Key],
+        };
+        var own = plan.Members.FirstOrDefault(each => each.Name == settings.GetValueOrDefault(ServeSettings.Name))
+            ?? throw new UserErrorException([$"{Installation.SettingsFile} does not list its own member"]);
+        return plan with { Shared = plan.Shared.AddRange(settings.Except(plan.SettingsOf(own))) };
+    }
+
+    public IEnumerable<KeyValuePair<string, string>> ToFile()
+    {
+        KeyValuePair<string, string>[] changes =
+        [
+            new(AddingKey, string.Join(',', Adding)), new(RemovingKey, string.Join(',', Removing)),
+            new(RetiredKey, string.Join(',', Retired)),
+        ];
+        return
+        [
+            new(MembersKey, string.Join(',', Members)), .. changes.Where(static each => each.Value.Length > 0),
+            new(ProtocolsKey, string.Join(',', Protocols)), .. Shared,
+        ];
+    }
 
     /// <summary>The same choices for another cluster, which no member of this one can join.</summary>
-    public ClusterPlan ForNewCluster(IEnumerable<PlannedMember> founders) => this with
+    public ClusterPlan ForNewCluster(IEnumerable<PlannedMember> founders) => Empty with
     {
         Members = [.. founders],
+        Protocols = Protocols,
         Shared = Shared.SetItem(
             ServeSettings.InitialClusterToken, RandomNumberGenerator.GetHexString(TokenDigits, lowercase: true)),
     };
@@ -150,6 +199,11 @@ internal sealed record ClusterPlan(
         new("cert", $"{prefix}{user}.crt"),
         new("key", $"{prefix}{user}.key"),
     ];
+
+    /// <summary>The addresses of a protocol that the members serve.</summary>
+    public IEnumerable<Uri> AddressesOf(string protocol) => Protocols.Contains(protocol)
+        ? Members.Select(member => new Uri(member.UrlOf(s_apis[protocol].Scheme + "s", s_apis[protocol].Port)))
+        : [];
 
     private string UrlsOf(string scheme, int port) => string.Join(',', Members.Select(m => m.UrlOf(scheme, port)));
 }

@@ -3,22 +3,44 @@ using Synod.Server.CommandLine;
 
 namespace Synod.Server.Setup;
 
-/// <summary>Orders the copies of a member's folder. The times of files cannot, because copying changes them.</summary>
-internal static class FolderStamp
+/// <summary>
+/// Tells whether a member's folder descends from the installed one. A time alone cannot, because an old copy gets a
+/// new time when it is written again.
+/// </summary>
+/// <param name="Own">The number of the last change; zero if its file is missing or damaged.</param>
+/// <param name="Earlier">The numbers of the changes before it, oldest first.</param>
+internal sealed record FolderStamp(long Own, IReadOnlyList<long> Earlier)
 {
     public const string Name = "written";
 
-    /// <summary>Zero if the file is missing or damaged.</summary>
-    public static long Read(string file) =>
-        File.Exists(file) && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var stamp)
-            ? stamp
-            : 0;
+    private const string EarlierName = "written-before";
+    private const int EarlierMax = 1000;
 
-    /// <summary>The stamp grows if the clock goes back, and also if the folder comes from a backup.</summary>
-    public static void Advance(string folder, DateTimeOffset now) => UserFiles.Use(() =>
+    public static FolderStamp None { get; } = new(0, []);
+
+    public static long Parse(string? text) => long.TryParse(text, CultureInfo.InvariantCulture, out var own) ? own : 0;
+
+    public static FolderStamp Read(string folder) => UserFiles.Use(() => new FolderStamp(
+        Parse(TextOf(Path.Combine(folder, Name))),
+        [.. TextOf(Path.Combine(folder, EarlierName)).Split('\n').Select(Parse).Where(static each => each != 0)]));
+
+    /// <summary>The stamp grows even if the clock goes back.</summary>
+    public static void Advance(string folder, DateTimeOffset now)
     {
-        var file = Path.Combine(folder, Name);
-        var stamp = Math.Max(Read(file) + 1, now.ToUnixTimeMilliseconds());
-        UserFiles.Write(file, stamp.ToString(CultureInfo.InvariantCulture));
-    });
+        var last = Read(folder);
+        var earlier = last.Earlier.Append(last.Own).Where(static each => each != 0).TakeLast(EarlierMax);
+        new FolderStamp(Math.Max(last.Own + 1, now.ToUnixTimeMilliseconds()), [.. earlier]).Write(folder);
+    }
+
+    /// <summary>A number from before the list counts too, because the list is limited, and 0.5.0 kept none.</summary>
+    public bool DescendsFrom(long installed) =>
+        installed == Own || Earlier.Contains(installed) || installed < Earlier.Append(Own).Min();
+
+    public void Write(string folder)
+    {
+        UserFiles.Write(Path.Combine(folder, EarlierName), string.Join('\n', Earlier));
+        UserFiles.Write(Path.Combine(folder, Name), Own.ToString(CultureInfo.InvariantCulture));
+    }
+
+    private static string TextOf(string file) => File.Exists(file) ? UserFiles.ReadText(file) : "";
 }

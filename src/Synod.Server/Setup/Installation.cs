@@ -15,27 +15,50 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     public const string CertificatesDirectory = "/etc/synod/certs";
     public const string DataDirectory = "/var/lib/synod";
     public const string BackupDirectory = "/var/backups/synod";
-    public const string Executable = "/opt/synod/synod";
+    public const string RuntimeDirectory = "/run/synod";
+    public const string ProgramDirectory = "/opt/synod";
+    public const string NextProgram = ProgramDirectory + ".new";
+    public const string Executable = ProgramDirectory + "/synod";
+    public const string PackagedExecutable = "/usr/bin/synod";
+    public const string UnitFile = $"{Units}/{UnitName}";
+    public const string PathsFile = $"{UnitFile}.d/{PathsName}";
     public const string Link = "/usr/local/bin/synod";
     public const string User = Service;
 
     private const string Service = "synod";
     private const string Units = "/etc/systemd/system";
+    private const string PreviousProgram = ProgramDirectory + ".old";
 
-    /// <summary>The files of the running program, if the machine has none installed.</summary>
-    public IReadOnlyList<string>? Program { get; init; }
+    /// <summary>Makes a copy in <see cref="NextProgram"/> usable. A build can need a runtime that is missing.</summary>
+    public static IReadOnlyList<string[]> ProgramTrial { get; } =
+        [["chmod", "-R", "a+rX,go-w", NextProgram], [$"{NextProgram}/synod", "--version"]];
+
+    /// <summary>Whether <see cref="NextProgram"/> takes the place of the installed program.</summary>
+    public bool ReplacesProgram { get; init; }
+
+    public bool HasProgram { get; init; }
+
+    /// <summary>Null if the machine has no program that runs.</summary>
+    public string? InstalledVersion { get; init; }
 
     public bool HasLink { get; init; }
 
     /// <summary>The member's host and why it is not this machine; otherwise null.</summary>
     public string? AddressProblem { get; init; }
 
-    /// <summary>The <see cref="FolderStamp"/> of the folder.</summary>
-    public long Stamp { get; init; }
+    public FolderStamp Stamp { get; init; } = FolderStamp.None;
 
     public long InstalledStamp { get; init; }
 
-    public string StampFile => $"/etc/synod/written-{Settings.GetValueOrDefault(ServeSettings.InitialClusterToken)}";
+    public string StampFile => FileOfCluster("written");
+
+    /// <summary>The id of the certificate in the folder.</summary>
+    public ulong? Certificate { get; init; }
+
+    public IReadOnlyCollection<ulong> Revoked { get; init; } = [];
+
+    /// <summary>The lines of sha256sum for the installed files.</summary>
+    public IReadOnlyCollection<string> Digests { get; init; } = [];
 
     public bool HasUser { get; init; }
 
@@ -44,6 +67,8 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
 
     /// <summary>A unit in /etc would hide that of the package, and with it all later corrections.</summary>
     public bool HasPackage { get; init; }
+
+    public IReadOnlyDictionary<string, string> InstalledSettings { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The settings that the machine has now, if their data directory has a member.</summary>
     public IReadOnlyDictionary<string, string>? Present { get; init; }
@@ -54,13 +79,30 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     /// <summary>Whether the data directory of the folder's settings has a member.</summary>
     public bool HasData { get; init; }
 
+    /// <summary>Whether that directory has any files.</summary>
+    public bool HasOtherFiles { get; init; }
+
     public bool IsRunning { get; init; }
 
-    /// <summary>Whether <see cref="FoundedFile"/> exists.</summary>
-    public bool HasFounded { get; init; }
+    /// <summary>The content of <see cref="FoundedFile"/>, or null.</summary>
+    public string? FoundedFrom { get; init; }
 
     /// <summary>Outlasts the data's disk, as does the command that founds in the history of a shell.</summary>
-    public string FoundedFile => $"/etc/synod/founded-{Settings.GetValueOrDefault(ServeSettings.InitialClusterToken)}";
+    public string FoundedFile => FileOfCluster("founded");
+
+    /// <summary>The content of <see cref="PreparedFile"/>, or null.</summary>
+    public string? PreparedFrom { get; init; }
+
+    /// <summary>Marks a founder that has never started. It has the digest of the backup, or is empty.</summary>
+    public string PreparedFile => FileOfCluster("prepared");
+
+    /// <summary>Whether the member can have voted. A prepared founder whose data is gone counts too.</summary>
+    public bool HasBegun => this switch
+    {
+        { IsRunning: true } => true,
+        { HasData: true } => PreparedFrom is null,
+        _ => FoundedFrom is not null,
+    };
 
     /// <summary>What the operator must know after the commands.</summary>
     public string Outcome => this switch
@@ -70,7 +112,7 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
             + "those of the file, so revoke again what you have revoked since.",
         { IsRunning: false } or { Present: null } =>
             "The member is started. journalctl -u synod shows what it waits for.",
-        _ when Decisive(Present).SetEquals(Decisive(Settings)) => "The member loads new certificates by itself.",
+        _ when !ChangedSettings(Present).Any() => "The member loads new certificates by itself.",
         _ => "The settings have changed. They take effect with: systemctl restart synod",
     };
 
@@ -88,23 +130,43 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     public static string PathsOf(IReadOnlyDictionary<string, string> settings) =>
         "[Service]\n" + string.Concat(WrittenPaths(settings).Select(static path => $"ReadWritePaths=-{path}\n"));
 
-    /// <exception cref="UserErrorException">The machine has another member, or is founded already.</exception>
+    public bool HasFile(string path, string? digest) => Digests.Contains($"{digest}  {path}");
+
+    /// <summary>Whether other settings are those of the same member in the same cluster.</summary>
+    public bool IsSameMember(IReadOnlyDictionary<string, string> other) =>
+        new[] { ServeSettings.Name, ServeSettings.InitialClusterToken }
+            .All(key => other.GetValueOrDefault(key) == Settings.GetValueOrDefault(key));
+
+    /// <summary>A running member knows the others from its data, so their list needs no restart.</summary>
+    public IEnumerable<string> ChangedSettings(IReadOnlyDictionary<string, string> other) =>
+        Settings.Keys.Union(other.Keys).Order(StringComparer.Ordinal).Where(key =>
+            key != ServeSettings.InitialCluster && Settings.GetValueOrDefault(key) != other.GetValueOrDefault(key));
+
+    /// <exception cref="UserErrorException">The folder does not fit the machine.</exception>
     public List<string[]> Commands()
     {
-        RequireSameMember();
-        RequireFittingFolder();
-        RequireFirstFounding();
-        List<string[]> commands = [];
-        if (Program is not null)
+        if (InstallationRules.Refusal(this) is { } refusal)
         {
-            // A repeated installation would take an interrupted copy for the program.
-            commands.Add(["mkdir", "-p", "/opt/synod.new"]);
-            commands.Add(["cp", "-RH", .. Program, "/opt/synod.new"]);
-            commands.Add(["chmod", "-R", "a+rX,go-w", "/opt/synod.new"]);
-            commands.Add(["/opt/synod.new/synod", "--version"]); // A build can need a runtime that is missing.
-            commands.Add(["mv", "-T", "/opt/synod.new", "/opt/synod"]);
+            throw new UserErrorException($"nothing was changed, because {refusal}", SynodCommandLine.ExitCodeFailure);
         }
-        if (!HasPackage && (Program is not null || !HasLink))
+        // A restored member can wait for another one before it reports its start.
+        return [.. Preparation(), .. Start(waits: Founding is not ["restore", ..])];
+    }
+
+    /// <summary>All but the start.</summary>
+    public List<string[]> Preparation()
+    {
+        List<string[]> commands = [];
+        if (ReplacesProgram && HasProgram)
+        {
+            commands.Add(["rm", "-rf", PreviousProgram]);
+            commands.Add(["mv", "-T", ProgramDirectory, PreviousProgram]);
+        }
+        if (ReplacesProgram)
+        {
+            commands.Add(["mv", "-T", NextProgram, ProgramDirectory]);
+        }
+        if (!HasPackage && (ReplacesProgram || !HasLink))
         {
             commands.Add(["ln", "-sf", Executable, Link]);
         }
@@ -112,30 +174,22 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
         {
             commands.Add(["useradd", "--system", "--user-group", "--home-dir", DataDirectory, User]);
         }
-        var name = Settings[ServeSettings.Name];
         var data = Settings[ServeSettings.DataDirectory];
-        string[] certificates = ["ca.crt", "ca.crl", $"{name}.crt", $"{name}.key"];
         commands.Add(["install", "-d", "-o", User, "-g", User, "-m", "0700", data]);
         if (MissingBackups is not null)
         {
             commands.Add(["install", "-d", "-o", User, "-g", User, "-m", "0700", MissingBackups]);
         }
-        commands.Add(["install", "-D", "-m", "0644", $"{Folder}/{FolderStamp.Name}", StampFile]);
-        commands.Add(
-        [
-            "install", "-D", "-o", User, "-m", "0600", "-t", CertificatesDirectory,
-            .. certificates.Select(file => $"{Folder}/certs/{file}"),
-        ]);
-        commands.Add(["install", "-g", User, "-m", "0640", $"{Folder}/{SettingsName}", SettingsFile]);
+        commands.AddRange(Refresh(withSettings: true));
         if (!HasPackage)
         {
-            commands.Add(["install", "-D", "-m", "0644", "-t", Units, $"{Folder}/{UnitName}"]);
+            commands.Add(["install", "-D", "-m", "0644", $"{Folder}/{UnitName}", UnitFile]);
         }
-        commands.Add(["install", "-D", "-m", "0644", "-t", $"{Units}/{UnitName}.d", $"{Folder}/{PathsName}"]);
+        commands.Add(["install", "-D", "-m", "0644", $"{Folder}/{PathsName}", PathsFile]);
         if (Founding.Count > 0)
         {
             // The service's user may be unable to read the backup.
-            commands.Add([HasPackage ? "/usr/bin/synod" : Executable, .. Founding, "--config-file", SettingsFile]);
+            commands.Add([HasPackage ? PackagedExecutable : Executable, .. Founding, "--config-file", SettingsFile]);
             commands.Add(["touch", FoundedFile]);
         }
         if (!IsRunning)
@@ -143,76 +197,37 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
             // Also after an interrupted founding, and for a disk from another machine.
             commands.Add(["chown", "-R", $"{User}:{User}", data + "/"]);
         }
-        commands.Add(["systemctl", "daemon-reload"]);
-        commands.Add(["systemctl", "enable", UnitName]);
-        // A restored member can wait for another one before it reports its start.
-        string[] start = Founding is ["restore", ..] ? ["start", "--no-block"] : ["start"];
-        commands.Add(["systemctl", .. start, UnitName]);
         return commands;
     }
 
-    /// <summary>A running member knows the others from its data, so their list needs no restart.</summary>
-    private static HashSet<(string, string)> Decisive(IReadOnlyDictionary<string, string> settings) =>
-        [.. from each in settings where each.Key != ServeSettings.InitialCluster select (each.Key, each.Value)];
-
-    private void RequireFittingFolder()
+    /// <summary>The files that a running member can take.</summary>
+    public List<string[]> Refresh(bool withSettings)
     {
-        if (AddressProblem is not null)
+        List<string[]> commands =
+        [
+            ["install", "-D", "-m", "0644", $"{Folder}/{FolderStamp.Name}", StampFile],
+            [
+                "install", "-D", "-o", User, "-m", "0600", "-t", CertificatesDirectory,
+                .. MemberFiles.CertificateNamesOf(Settings[ServeSettings.Name])
+                    .Select(file => $"{Folder}/certs/{file}"),
+            ],
+        ];
+        if (withSettings)
         {
-            throw new UserErrorException(
-                $"nothing was changed, because {Folder} is for {AddressProblem}. If that address leads here, as "
-                + "through NAT, let the member listen on 0.0.0.0, and add --ignore-address",
-                SynodCommandLine.ExitCodeFailure);
+            commands.Add(["install", "-g", User, "-m", "0640", $"{Folder}/{SettingsName}", SettingsFile]);
         }
-        if (Stamp < InstalledStamp)
-        {
-            throw new UserErrorException(
-                $"nothing was changed, because {Folder} is older than the installed folder, and can have a revoked "
-                + "key. Run synod setup update on your own machine, and copy the folder again",
-                SynodCommandLine.ExitCodeFailure);
-        }
+        return commands;
     }
 
-    private void RequireSameMember()
+    public List<string[]> Start(bool waits)
     {
-        if (Present is null)
-        {
-            return;
-        }
-        var owner = $"{Present.GetValueOrDefault(ServeSettings.DataDirectory)} has the member "
-            + Present.GetValueOrDefault(ServeSettings.Name);
-        string[] identity = [ServeSettings.Name, ServeSettings.InitialClusterToken];
-        if (identity.Any(key => Present.GetValueOrDefault(key) != Settings.GetValueOrDefault(key)))
-        {
-            throw new UserErrorException(
-                $"{owner}, but {Folder} is for another member or cluster. Nothing was changed. If that member is no "
-                + "longer needed, stop it, and move its data away",
-                SynodCommandLine.ExitCodeFailure);
-        }
-        if (!HasData)
-        {
-            throw new UserErrorException(
-                $"{owner}, but {Folder} would start it without its data. Nothing was changed. Stop it, and move the "
-                + $"data to {Settings[ServeSettings.DataDirectory]} first",
-                SynodCommandLine.ExitCodeFailure);
-        }
+        List<string[]> commands = PreparedFrom is null ? [] : [["mv", "-f", PreparedFile, FoundedFile]];
+        commands.Add(["systemctl", "daemon-reload"]);
+        commands.Add(["systemctl", "enable", UnitName]);
+        commands.Add(waits ? ["systemctl", "start", UnitName] : ["systemctl", "start", "--no-block", UnitName]);
+        return commands;
     }
 
-    private void RequireFirstFounding()
-    {
-        var refusal = this switch
-        {
-            { Founding: [] } => null,
-            { HasData: true } => $"{Settings[ServeSettings.DataDirectory]} has a member already. To keep its data, "
-                + $"leave out --{Founding[0]}",
-            { HasFounded: true } => "this machine has founded that cluster before. After the loss of a disk, leave "
-                + $"out --{Founding[0]}. Only to replace the whole cluster, delete {FoundedFile}",
-            { IsRunning: true } => "the service runs. If its cluster has never begun, first run: systemctl stop synod",
-            _ => null,
-        };
-        if (refusal is not null)
-        {
-            throw new UserErrorException($"nothing was changed, because {refusal}", SynodCommandLine.ExitCodeFailure);
-        }
-    }
+    private string FileOfCluster(string kind) =>
+        $"/etc/synod/{kind}-{Settings.GetValueOrDefault(ServeSettings.InitialClusterToken)}";
 }

@@ -20,6 +20,11 @@ internal sealed class IssuedNames(string directory)
     public bool HasUnrevoked(string name) => File.Exists(Path.Combine(directory, "issued", name))
         && UserFiles.Use(() => _authority.SerialsOf(name).Except(RevokedSerials()).Any());
 
+    /// <summary>The users that have the file of a certificate, and are not revoked.</summary>
+    public IEnumerable<string> Users() => UserFiles.Use(() => Directory.GetFiles(directory, "*.crt"))
+        .Select(static file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal)
+        .Where(name => HasUnrevoked(name) && HostsOf(name) is []);
+
     /// <summary>The hosts of a member's certificate; empty for any other name.</summary>
     public string[] HostsOf(string name) => UserFiles.Use<string[]>(() =>
     {

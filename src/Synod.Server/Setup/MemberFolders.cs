@@ -15,32 +15,19 @@ internal sealed class MemberFolders(ClusterFolder folder, TextWriter output)
     public void Placed(IEnumerable<Member> members, string name)
     {
         folder.Write(PlanOf(members));
-        output.WriteLine($"""
-            {name} is a member. Copy {folder.FolderOfMember(name)} and the program's folder synod to its machine.
-            Run this there as root; if Synod is installed already, plain synod will do:
-
-              synod/synod setup install {name}
-            """);
+        folder.EndFounding();
+        output.WriteLine($"{name} is a member, with the folder {folder.FolderOfMember(name)}. Run: synod setup deploy");
     }
 
     public void Removed(IEnumerable<Member> members, string name)
     {
         folder.Write(PlanOf(members.Where(member => member.Name != name)));
+        folder.EndFounding();
         if (folder.Forget(name, isMember: true))
         {
-            output.WriteLine($"Its folder is deleted. When it has stopped, run: synod certs revoke {name}");
+            output.WriteLine("To disable its service and revoke its key, run: synod setup deploy");
         }
     }
 
-    /// <summary>A member that another tool has added can lack a name or TLS. It gets no folder.</summary>
-    private ClusterPlan PlanOf(IEnumerable<Member> members) => folder.ReadPlan() with
-    {
-        Members =
-        [
-            .. from member in members
-               where ClusterFolder.IsName(member.Name)
-               where member.PeerURLs[0].StartsWith("https:", StringComparison.Ordinal)
-               select PlannedMember.Parse($"{member.Name}={member.PeerURLs[0]}"),
-        ],
-    };
+    private ClusterPlan PlanOf(IEnumerable<Member> members) => MemberChanges.Following(folder.ReadPlan(), members);
 }

@@ -1,17 +1,24 @@
 namespace Synod.Server.Setup;
 
-/// <summary>Writes a word of a printed command, so that a shell takes it as text.</summary>
+/// <summary>Writes a word of a command, so that a shell takes it as text.</summary>
 internal static class ShellWord
 {
+    /// <summary>For a command that is printed for the operator's own shell.</summary>
     public static string Of(string text)
     {
-        if (text.All(IsPlain))
+        if (!OperatingSystem.IsWindows())
         {
-            return text;
+            return ForSh(text);
         }
-        return OperatingSystem.IsWindows() ? $"\"{text}\"" : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        return text.All(static c => IsPlain(c) || c == '\\') ? text : $"\"{text}\"";
     }
 
-    private static bool IsPlain(char c) =>
-        char.IsLetterOrDigit(c) || c == Path.DirectorySeparatorChar || "/-_.,:+@".Contains(c, StringComparison.Ordinal);
+    /// <summary>For the shell of a member's machine.</summary>
+    public static string ForSh(string text) => text.Length > 0 && text.All(IsPlain)
+        ? text
+        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    public static string Line(params IEnumerable<string> words) => string.Join(' ', words.Select(ForSh));
+
+    private static bool IsPlain(char c) => char.IsLetterOrDigit(c) || "/-_.,:+@".Contains(c, StringComparison.Ordinal);
 }

@@ -19,6 +19,9 @@ internal sealed class ReplacementFiles(string directory)
     /// <summary>Whether the operator has said that all clients have their new files.</summary>
     public bool AreClientsReady => File.Exists(ReadyFile);
 
+    /// <summary>Whether the old authority has signed the new one. That needs the old key.</summary>
+    public bool HasBridge => File.Exists(BridgeFile);
+
     public X509Certificate2 Old => field ??= HasBegun ? CertificateFiles.Read(OldFile) : Authority.Load();
 
     public X509Certificate2 New => field ??= Next.Load();
@@ -32,6 +35,8 @@ internal sealed class ReplacementFiles(string directory)
 
     private string ReadyFile => Path.Combine(Folder, "clients-ready");
 
+    private string BridgeFile => Path.Combine(Folder, "bridge.crt");
+
     private CertificateAuthority Next => new(Folder);
 
     public void Begin(TimeSpan validity)
@@ -40,7 +45,31 @@ internal sealed class ReplacementFiles(string directory)
         KeepOld();
         DeleteNext();
         Next.Create(DateTimeOffset.UtcNow, validity);
+        CertificateAuthority.Write(BridgeFile, Authority.Vouch(New), isSecret: false);
         CertificateAuthority.Write(OldFile, old, isSecret: false);
+    }
+
+    /// <summary>Puts a new authority beside one whose key is lost.</summary>
+    public void BeginWithoutKey(X509Certificate2 old, TimeSpan validity)
+    {
+        Next.Create(DateTimeOffset.UtcNow, validity);
+        CertificateAuthority.Write(OldFile, old.ExportCertificatePem(), isSecret: false);
+        Trust(New, Old);
+        UseNewKey();
+    }
+
+    /// <summary>The bridge would otherwise stay in the members' files, and end with the old authority.</summary>
+    public void DropBridge()
+    {
+        File.Delete(Authority.BridgeFile);
+        foreach (var file in Directory.GetFiles(directory, "*.crt").Except([Authority.AuthorityFile]))
+        {
+            using var own = CertificateFiles.Read(file);
+            if (own.Issuer == New.Subject)
+            {
+                CertificateAuthority.Write(file, own.ExportCertificatePem(), isSecret: false);
+            }
+        }
     }
 
     /// <summary>Other authorities in the file stay.</summary>
@@ -55,9 +84,17 @@ internal sealed class ReplacementFiles(string directory)
     /// <summary>From now on, every command signs with the new key.</summary>
     public void UseNewKey()
     {
+        if (HasBridge)
+        {
+            CertificateAuthority.Write(Authority.BridgeFile, File.ReadAllText(BridgeFile).TrimEnd(), isSecret: false);
+        }
         var key = File.ReadAllText(Next.KeyFileOf("ca")).TrimEnd();
         CertificateAuthority.Write(Authority.KeyFileOf("ca"), key, isSecret: true);
-        Authority.Revoke([], DateTimeOffset.UtcNow); // Other tools need a list of each authority.
+        // Other tools need a list of each authority.
+        if (!Authority.ReadRevoked().Lists.Exists(list => list.Issuer == New.SubjectName.Name))
+        {
+            Authority.Revoke([], DateTimeOffset.UtcNow);
+        }
     }
 
     /// <summary>The valid certificates of the old authority. A revoked or expired one gets no successor.</summary>
@@ -114,7 +151,7 @@ internal sealed class ReplacementFiles(string directory)
     {
         if (Directory.Exists(Folder))
         {
-            string[] files = [Next.KeyFileOf("ca"), Next.AuthorityFile, Next.RevocationFile, ReadyFile];
+            string[] files = [Next.KeyFileOf("ca"), Next.AuthorityFile, Next.RevocationFile, ReadyFile, BridgeFile];
             Array.ForEach([.. files, .. Directory.GetFiles(Folder, "*.new")], File.Delete);
             Directory.Delete(Folder);
         }

@@ -2,12 +2,12 @@ using Synod.Hosting.Certificates;
 
 namespace Synod.Server.Trust;
 
-/// <summary>In this order, both ends of each connection accept each other at all times.</summary>
+/// <summary>Both ends of each connection accept each other during all these steps.</summary>
 internal enum ReplacementStep
 {
     TrustBoth = 1,
-    RenewUsers,
     RenewMembers,
+    RenewUsers,
     DropOld,
     Done,
 }
@@ -15,7 +15,11 @@ internal enum ReplacementStep
 /// <summary>Finds the first incomplete step in the replacement of an authority.</summary>
 /// <param name="Old">The old authority, as the members report it.</param>
 /// <param name="New">The new one.</param>
-internal sealed record ReplacementRules(ulong Old, ulong New)
+/// <param name="HasBridge">
+/// Whether the old authority has signed the new one. A member with a new certificate then suits every client, so the
+/// members go first, and no client needs both authorities.
+/// </param>
+internal sealed record ReplacementRules(ulong Old, ulong New, bool HasBridge)
 {
     /// <summary>Only the operator knows this, because the members see no client between its connections.</summary>
     public bool AwaitsClients { get; init; }
@@ -30,6 +34,14 @@ internal sealed record ReplacementRules(ulong Old, ulong New)
             _ => null,
         }).OfType<string>().FirstOrDefault();
 
+    /// <summary>The place of a step in the order.</summary>
+    public int NumberOf(ReplacementStep step) => (step, HasBridge) switch
+    {
+        (ReplacementStep.RenewUsers, false) => (int)ReplacementStep.RenewMembers,
+        (ReplacementStep.RenewMembers, false) => (int)ReplacementStep.RenewUsers,
+        _ => (int)step,
+    };
+
     /// <summary>Returns the step, and the members or users that it waits for.</summary>
     /// <param name="members">All members, each with a report.</param>
     /// <param name="unissued">The users that have no new certificate yet.</param>
@@ -43,11 +55,14 @@ internal sealed record ReplacementRules(ulong Old, ulong New)
         [
             (ReplacementStep.TrustBoth, With(port => port.Authorities.Contains(Old) && !port.Authorities.Contains(New))),
             (ReplacementStep.RenewUsers, [.. unissued.Union(connected).Order(StringComparer.Ordinal)]),
-            (ReplacementStep.RenewMembers, With(port => port.Issuers.Contains(Old))),
-            (ReplacementStep.DropOld, With(port => port.Authorities.Contains(Old))),
+            // The bridge behind a new certificate has the old issuer.
+            (ReplacementStep.RenewMembers,
+                With(port => port.Issuers.Count(Old) > (HasBridge ? port.Issuers.Count(New) : 0))),
+            (ReplacementStep.DropOld, With(port => port.Authorities.Contains(Old) || port.Issuers.Contains(Old))),
         ];
-        var (next, names) = steps.FirstOrDefault(static step => step.Names.Length > 0, (ReplacementStep.Done, []));
-        if (AwaitsClients && next is ReplacementStep.RenewMembers or ReplacementStep.DropOld)
+        var (next, names) = steps.OrderBy(each => NumberOf(each.Step))
+            .FirstOrDefault(static step => step.Names.Length > 0, (ReplacementStep.Done, []));
+        if (AwaitsClients && next != ReplacementStep.Done && NumberOf(next) > NumberOf(ReplacementStep.RenewUsers))
         {
             return (ReplacementStep.RenewUsers, []);
         }

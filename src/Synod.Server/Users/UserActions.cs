@@ -76,6 +76,10 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
                 facts["profile"] = folder.FolderOfUser(name);
             }
             await DescribeAsync(name, facts).ConfigureAwait(false);
+            foreach (var (client, line) in ConnectionLines.Of(name, buckets, folder, calls.Endpoints))
+            {
+                facts[client] = line;
+            }
         }
         finally
         {

@@ -58,6 +58,57 @@ public sealed class FolderTests : CommandTest
     }
 
     [Fact]
+    public async Task A_renewal_covers_root_and_the_applications_that_are_not_revoked()
+    {
+        await SucceedAsync(New);
+        var folder = new ClusterFolder(PathOf("prod"));
+        folder.AddUser("shop");
+        folder.AddUser("gone");
+        await SucceedAsync("certs revoke gone --offline --profile ~/prod");
+        string[] files = ["prod/certs/root.crt", "prod/users/shop/shop.crt", "prod/users/gone/gone.crt"];
+        var before = Array.ConvertAll(files, Read);
+
+        Assert.Matches("shop has a new certificate", await SucceedAsync("setup update --profile ~/prod --renew"));
+        Assert.Equal([false, false, true], files.Select((file, i) => Read(file) == before[i]));
+    }
+
+    [Fact]
+    public async Task The_settings_of_a_member_give_the_plan_back()
+    {
+        await SucceedAsync(New + " --set log-format=json --set backup-dir=/mnt/backups");
+        var plan = new ClusterFolder(PathOf("prod")).ReadPlan();
+
+        Assert.All(plan.Members, member => Assert.Equal(
+            plan.ToFile(), ClusterPlan.OfSettings(SettingsOf("prod", member.Name)).ToFile()));
+    }
+
+    [Theory]
+    [InlineData("--add n1=127.0.0.9", "another name and address")]
+    [InlineData("--add n9=127.0.0.1", "another name and address")]
+    [InlineData("--remove n9", "has no member n9")]
+    [InlineData("--remove n1,n2,n3", "needs a member")]
+    public async Task A_wrong_change_of_members_writes_nothing(string words, string reason)
+    {
+        await SucceedAsync(New);
+        var before = Read("prod/cluster.yaml");
+
+        await FailAsync($"setup update --profile ~/prod {words}", reason);
+        Assert.Equal(before, Read("prod/cluster.yaml"));
+    }
+
+    [Fact]
+    public async Task A_wish_ends_the_opposite_one()
+    {
+        await SucceedAsync(New);
+        var before = Read("prod/cluster.yaml");
+
+        await SucceedAsync("setup update --profile ~/prod --add n4=127.0.0.4 --remove n1");
+        Assert.NotEqual(before, Read("prod/cluster.yaml"));
+        await SucceedAsync("setup update --profile ~/prod --add n1=127.0.0.1 --remove n4");
+        Assert.Equal(before, Read("prod/cluster.yaml"));
+    }
+
+    [Fact]
     public async Task A_restore_keeps_the_authority_and_does_not_install_over_an_old_member()
     {
         await SucceedAsync(New);
@@ -80,10 +131,10 @@ public sealed class FolderTests : CommandTest
         var first = new Installation("n1", WithData("/data")) { Founding = [act] };
 
         Assert.Contains(first.Commands(), words => words.Contains(first.FoundedFile));
-        Assert.Throws<UserErrorException>((first with { HasFounded = true }).Commands);
+        Assert.Throws<UserErrorException>((first with { FoundedFrom = "" }).Commands);
         Assert.Throws<UserErrorException>((first with { HasData = true }).Commands);
         Assert.Throws<UserErrorException>((first with { IsRunning = true }).Commands);
-        Assert.Contains((first with { HasFounded = true, Founding = [] }).Commands(), words => words[0] == "chown");
+        Assert.Contains((first with { FoundedFrom = "", Founding = [] }).Commands(), words => words[0] == "chown");
     }
 
     [Fact]
@@ -110,7 +161,7 @@ public sealed class FolderTests : CommandTest
 
     [Fact]
     public async Task A_printed_command_keeps_its_words_as_text() => Assert.Matches(
-        """scp -r synod (['"]).*a&b.*n1\1 \1\[::1]:\1""", await SucceedAsync("setup new ~/a&b n1=::1"));
+        """deploy --profile (['"]).*a&b\1""", await SucceedAsync("setup new ~/a&b n1=::1"));
 
     [Fact]
     public async Task The_folders_follow_a_replacement()

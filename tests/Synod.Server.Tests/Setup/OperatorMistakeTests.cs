@@ -45,9 +45,38 @@ public sealed class OperatorMistakeTests : CommandTest
         await SucceedAsync("certs member n1=127.0.0.1 --profile ~/prod");
         var newer = Of("n1");
 
-        Assert.Throws<UserErrorException>((older with { InstalledStamp = newer.Stamp }).Commands);
+        Assert.Throws<UserErrorException>((older with { InstalledStamp = newer.Stamp.Own }).Commands);
         Assert.Contains(
-            (newer with { InstalledStamp = newer.Stamp }).Commands(), words => words.Contains(newer.StampFile));
+            (newer with { InstalledStamp = older.Stamp.Own }).Commands(), words => words.Contains(newer.StampFile));
+    }
+
+    [Fact]
+    public async Task An_old_copy_stays_refused_after_it_is_written_again()
+    {
+        await SucceedAsync(New);
+        foreach (var file in Directory.GetFiles(PathOf("prod"), "*", SearchOption.AllDirectories))
+        {
+            UserFiles.Write(PathOf($"copy/{Path.GetRelativePath(PathOf("prod"), file)}"), Read(file));
+        }
+        await SucceedAsync("setup update --profile ~/prod --renew");
+        await SucceedAsync("certs revoke n1 --earlier --offline --profile ~/prod");
+        await SucceedAsync("setup update --profile ~/copy --set log-format=json");
+        var (installed, copy) = (Of("n1"), Of("n1", "copy"));
+
+        Assert.True(copy.Stamp.Own > installed.Stamp.Own);
+        Assert.Matches("newer copy", InstallationRules.Refusal(copy with { InstalledStamp = installed.Stamp.Own }));
+        Assert.Matches("is revoked", InstallationRules.Refusal(copy with { Revoked = installed.Revoked }));
+    }
+
+    [Fact]
+    public async Task Another_program_is_installed_only_while_the_service_is_stopped()
+    {
+        await SucceedAsync(New);
+        var upgrade = Of("n1") with { HasProgram = true, ReplacesProgram = true, InstalledVersion = "0.4.1" };
+
+        Assert.Contains(upgrade.Commands(), words => words is ["mv", _, Installation.NextProgram, _]);
+        Assert.Matches("runs another program", InstallationRules.Refusal(upgrade with { IsRunning = true }));
+        Assert.Matches("stays 0.4.1", ProgramFolder.KeptNote(upgrade with { ReplacesProgram = false }, offered: null));
     }
 
     [Fact]
@@ -86,17 +115,26 @@ public sealed class OperatorMistakeTests : CommandTest
         await SucceedAsync(New);
 
         Assert.Matches(
-            "(?s)disable --now.*leases.*--restore.*revoke n1 --earlier.*revoke n2 n3 --profile",
-            await SucceedAsync("setup new ~/next n1=127.0.0.9 --from ~/prod"));
+            "(?s)setup stop.*leases.*--restore", await SucceedAsync("setup new ~/next n1=127.0.0.9 --from ~/prod"));
+        var restored = Of("n1", "next");
+        Assert.Equal(
+            new[] { Of("n1"), Of("n2"), Of("n3") }.Select(static old => old.Certificate!.Value).Order(),
+            restored.Revoked.Order());
+        Assert.Null(InstallationRules.Refusal(restored));
         Assert.Contains("--no-block", (Of("n1") with { Founding = ["restore", "file"] }).Commands()[^1]);
     }
 
-    private Installation Of(string name)
+    private static byte[] Read(string file) => File.ReadAllBytes(file);
+
+    private Installation Of(string name, string cluster = "prod")
     {
-        var folder = PathOf($"prod/members/{name}");
-        return new(folder, UserFiles.ReadSettings($"{folder}/{Installation.SettingsName}"))
+        var folder = PathOf($"{cluster}/members/{name}");
+        var files = MemberFiles.Of(UserFiles.ReadSettings($"{folder}/{Installation.SettingsName}"), $"{folder}/certs");
+        return new(folder, files.Settings)
         {
-            Stamp = FolderStamp.Read($"{folder}/{FolderStamp.Name}"),
+            Stamp = FolderStamp.Read(folder),
+            Certificate = files.CertificateId,
+            Revoked = [.. files.RevokedIds],
         };
     }
 }

@@ -33,6 +33,7 @@ public sealed class UserCommandTests : CommandTest
         var login = $" --profile ~/prod --user shop:{first["password"]}";
         Assert.Matches($"^{first["aws_access_key_id"]}\t[^\n]*\n$", await SucceedAsync("access-key list" + login));
         await FailAsync("access-key create --for root" + login, "Only the role root");
+        await SucceedAsync(((string)first["connect"]!)["synod ".Length..]);
         await SucceedAsync($"access-key revoke {first["aws_access_key_id"]} --profile ~/prod");
         await SucceedAsync("put shop/a 1" + Shop);
         await FailAsync("put other 1" + Shop, "permission denied");

@@ -11,7 +11,7 @@ public sealed class FolderRenewalTests : CommandTest
         await SucceedAsync("setup new ~/prod n1=127.0.0.2");
         var key = await File.ReadAllTextAsync(PathOf("prod/members/n1/certs/n1.key"));
 
-        Assert.Matches("synod setup install n1", await SucceedAsync("certs member n1=127.0.0.2 --profile ~/prod"));
+        Assert.Matches("synod setup deploy", await SucceedAsync("certs member n1=127.0.0.2 --profile ~/prod"));
         Assert.NotEqual(key, await File.ReadAllTextAsync(PathOf("prod/members/n1/certs/n1.key")));
 
         await SucceedAsync("certs revoke n1 --earlier --offline --profile ~/prod");

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Synod.Server.Trust;
 
 namespace Synod.Server.Tests.Trust;
 
@@ -10,7 +11,7 @@ public sealed class ReplacementTests
     {
         await using var cluster = await TlsCluster.StartAsync(2);
         await cluster.OfflineAsync("user carol");
-        cluster.Copy("old", "bob.crt", "bob.key", "carol.crt", "carol.key");
+        cluster.Copy("old", "ca.crt", "bob.crt", "bob.key", "carol.crt", "carol.key");
         var oldKey = await File.ReadAllTextAsync($"{cluster.Certs}/ca.key");
         await cluster.CertsAsync("revoke alice");
         await using var bob = await cluster.RedisAsync(1, "bob");
@@ -19,27 +20,32 @@ public sealed class ReplacementTests
         cluster.Copy("n0", "ca.crt");
         await ExpectAsync(@"^4 Step 1.*\s+n1: .*\s+Then", " --begin");
         cluster.Copy("n1", "ca.crt");
-        await ExpectAsync(@"^4 Step 2.*\s+bob: .*\s+carol: .*\s+root: ");
-        await ExpectAsync(@"^4 Step 2.*\s+bob: .*\s+The members");
+        await ExpectAsync("^4 Step 2");
+        cluster.Copy("n0", "n0.crt", "n0.key");
+        cluster.Copy("n1", "n1.crt");
+        await ExpectAsync(@"^4 Step 2.*\s+n1: [\s\S]*n1 does not take its new files");
+        cluster.Copy("n1", "n1.key");
+        await ExpectAsync(@"^4 Step 3.*\s+bob: .*\s+carol: .*\s+root: ");
+        await ExpectAsync(@"^4 Step 3.*\s+bob: .*\s+The members");
 
+        // One client still has only the old authority. Another reads only the first of the file, as keytool does.
         Assert.True(await cluster.ServesAsync(1, "carol", "old"));
+        cluster.Copy("java", "bob.crt", "bob.key");
+        using var first = CertificateFiles.Read($"{cluster.Certs}/ca.crt");
+        await File.WriteAllTextAsync($"{cluster.Certs}/../java/ca.crt", first.ExportCertificatePem());
+        Assert.True(await cluster.ServesAsync(1, "bob", "java"));
         Assert.Matches("^0 .* 2 certificates", await cluster.CertsAsync("revoke carol"));
         Assert.False(await cluster.ServesAsync(1, "carol", "old"));
         Assert.Matches("^0 .* 3 certificates", await cluster.CertsAsync("revoke")); // The file still has alice.
 
-        await ExpectAsync(@"^4 Step 2.*\s+bob: ", " --clients-ready"); // Too early, so it does not count.
+        await ExpectAsync(@"^4 Step 3.*\s+bob: ", " --clients-ready"); // Too early, so it does not count.
         bob.Close();
-        await ExpectAsync(@"^4 Step 2.*\s+The members");
-        await ExpectAsync("^4 Step 3", " --clients-ready");
-        await ExpectAsync("^4 Step 3");
-        cluster.Copy("n0", "n0.crt", "n0.key");
-        cluster.Copy("n1", "n1.crt");
-        await ExpectAsync(@"^4 Step 3.*\s+n1: [\s\S]*n1 does not take its new files");
-        cluster.Copy("n1", "n1.key");
+        await ExpectAsync(@"^4 Step 3.*\s+The members");
+        await ExpectAsync("^4 Step 4", " --clients-ready");
         await ExpectAsync("^4 Step 4");
-        cluster.Copy("n0", "ca.crt");
+        cluster.Copy("n0", "ca.crt", "n0.crt");
         await ExpectAsync(@"^4 Step 4.*\s+n1: ");
-        cluster.Copy("n1", "ca.crt");
+        cluster.Copy("n1", "ca.crt", "n1.crt");
         await ExpectAsync("^0 The authority is replaced");
         await ExpectAsync("^0 No replacement");
 
@@ -50,6 +56,8 @@ public sealed class ReplacementTests
         Assert.Matches("^0 ", await TlsCluster.SynodAsync("certs", "revoke", "bob", "--directory", kept));
 
         Assert.True(await cluster.ServesAsync(1, "bob"));
+        Assert.True(await cluster.ServesAsync(1, "bob", "java"));
+        cluster.Copy("old", "ca.crt");
         Assert.False(await cluster.ServesAsync(1, "bob", "old"));
         Assert.False(await cluster.ServesAsync(1, "alice"));
         Assert.False(await cluster.ServesAsync(1, "carol"));

@@ -118,7 +118,7 @@ internal sealed class TlsCluster : IAsyncDisposable
     public SslClientAuthenticationOptions TlsOf(string user, string folder = "certs") => new ClientCredentials(
         new SynodClientOptions
         {
-            AuthorityFile = $"{Certs}/ca.crt",
+            AuthorityFile = File.Exists($"{Root}/{folder}/ca.crt") ? $"{Root}/{folder}/ca.crt" : $"{Certs}/ca.crt",
             CertificateFile = $"{Root}/{folder}/{user}.crt",
             KeyFile = $"{Root}/{folder}/{user}.key",
         }).TlsOptions("127.0.0.1");

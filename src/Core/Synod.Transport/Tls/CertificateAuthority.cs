@@ -27,6 +27,9 @@ internal sealed class CertificateAuthority(string directory)
     /// <summary>The list of revoked certificates.</summary>
     public string RevocationFile => Path.Combine(directory, OwnName + ".crl");
 
+    /// <summary>The result of <see cref="Vouch"/>. While it exists, each new file of a member has it too.</summary>
+    internal string BridgeFile => Path.Combine(directory, OwnName + ".bridge");
+
     /// <summary>The certificate of a member or user.</summary>
     public string CertificateFileOf(string name) => Path.Combine(directory, name + ".crt");
 
@@ -73,7 +76,34 @@ internal sealed class CertificateAuthority(string directory)
         using var certificate = Sign(authority, name, hosts, key, now, validity);
         Directory.CreateDirectory(Path.GetDirectoryName(history)!);
         File.AppendAllLines(history, [certificate.SerialNumber]);
-        Store(name, certificate, key);
+        var bridge = hosts.Count > 0 && File.Exists(BridgeFile) ? "\n" + File.ReadAllText(BridgeFile).TrimEnd() : "";
+        Store(name, certificate, key, bridge);
+    }
+
+    /// <summary>Signs a successor, so that a client that knows only this authority accepts its certificates.</summary>
+    internal string Vouch(X509Certificate2 successor)
+    {
+        using var authority = Load();
+        var request = new CertificateRequest(successor.SubjectName, successor.PublicKey, HashAlgorithmName.SHA256);
+        foreach (var extension in successor.Extensions)
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            authority, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        using var bridge = request.Create(
+            authority, authority.NotBefore, authority.NotAfter, RandomNumberGenerator.GetBytes(SerialBytes));
+        return bridge.ExportCertificatePem();
+    }
+
+    /// <summary>Records the present certificate of a name as its newest, although it was issued elsewhere.</summary>
+    internal void Adopt(string name)
+    {
+        var history = HistoryFileOf(name);
+        using var certificate = X509CertificateLoader.LoadCertificateFromFile(CertificateFileOf(name));
+        Directory.CreateDirectory(Path.GetDirectoryName(history)!);
+        var earlier = File.Exists(history) ? SerialsOf(name).Except([certificate.SerialNumber]) : [];
+        Write(history, string.Join('\n', earlier.Append(certificate.SerialNumber)), isSecret: false);
     }
 
     /// <summary>Revokes all certificates that were issued for a name so far.</summary>
@@ -236,10 +266,10 @@ internal sealed class CertificateAuthority(string directory)
     internal X509Certificate2Collection ReadAuthorities() =>
         new TlsFileReader(validAt: null).ReadAuthorities(AuthorityFile);
 
-    private void Store(string name, X509Certificate2 certificate, ECDsa key)
+    private void Store(string name, X509Certificate2 certificate, ECDsa key, string chain = "")
     {
         Write(KeyFileOf(name), key.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        Write(CertificateFileOf(name), certificate.ExportCertificatePem(), isSecret: false);
+        Write(CertificateFileOf(name), certificate.ExportCertificatePem() + chain, isSecret: false);
     }
 
     private void Store(

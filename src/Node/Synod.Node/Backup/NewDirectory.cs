@@ -24,6 +24,9 @@ internal sealed class NewDirectory
     /// <summary>A file system that is mounted for the node has this directory.</summary>
     private const string MountMark = "lost+found";
 
+    /// <summary>A start that has found no cluster to join leaves the file of the lock.</summary>
+    public static IEnumerable<string> HarmlessNames => [MountMark, FileDisk.LockFile];
+
     private readonly NodeSettings _settings;
 
     private NewDirectory(Machine machine, NodeSettings settings, IDataFiles files)
@@ -94,8 +97,7 @@ internal sealed class NewDirectory
     /// <exception cref="BackupException">The directory has files.</exception>
     public static void RequireEmpty(IFileSystem files, string path)
     {
-        // A start that has found no cluster to join leaves the file of the lock.
-        if (files.FilesIn(path).Concat(files.DirectoriesIn(path)).Except([MountMark, FileDisk.LockFile]).Any())
+        if (files.FilesIn(path).Concat(files.DirectoriesIn(path)).Except(HarmlessNames).Any())
         {
             throw new BackupException($"the directory {path} is not empty; name a new or empty one");
         }

@@ -1,0 +1,140 @@
+using System.CommandLine;
+using Synod.Hosting;
+using Synod.Server.Actions;
+using Synod.Server.CommandLine;
+using Synod.Server.Setup;
+using Synod.Server.Setup.Deploy;
+
+namespace Synod.Server.Commands;
+
+/// <summary>The commands of <c>synod setup</c> that reach the machines through ssh.</summary>
+internal static class DeployCommand
+{
+    private const int WaitSecondsDefault = 300;
+
+    public static Command Deploy()
+    {
+        var isDry = new Option<bool>("--dry-run") { Description = "Only print the plan." };
+        var restore = new Option<string>("--restore") { Description = "Found it from this backup.", HelpName = "file" };
+        var program = new Option<string>("--program")
+        {
+            Description = "The unpacked archive for the machines. The default is the program that you run.",
+            HelpName = "folder",
+        };
+        var ready = new Option<bool>("--clients-ready")
+        {
+            Description = "All clients have their files of the new authority, so drop the old one.",
+        };
+        var downtime = new Option<bool>("--allow-downtime")
+        {
+            Description = "Restart members although the cluster cannot spare one.",
+        };
+        var wait = new Option<ushort>("--wait")
+        {
+            Description = "How long to wait for the cluster between two steps.",
+            HelpName = "seconds",
+            DefaultValueFactory = _ => WaitSecondsDefault,
+        };
+        var command = new Command(
+            "deploy",
+            "Bring the machines to what the folder says, through ssh.\n\n" +
+            "It changes only what differs, and restarts one member at a time, behind a drain. It stops at the first\n" +
+            "failure, and goes on when you repeat it. Your login must be root, or have sudo without a password.")
+        {
+            Profile.CreateOption(), isDry, restore, program, ready, downtime, wait,
+        };
+        command.SetAction((parsed, cancellation) => WithMachinesAsync(parsed, remotes =>
+        {
+            var folder = SetupCommand.FolderOf(parsed);
+            var backup = parsed.GetValue(restore) is { } file ? UserPath.Resolve(file) : null;
+            var named = parsed.GetValue(program) is { } path ? new ProgramFolder(UserPath.Resolve(path)) : null;
+            var options = new DeploymentOptions
+            {
+                IsDry = parsed.GetValue(isDry),
+                Program = named ?? (ProgramFolder.Own.IsForMembers ? ProgramFolder.Own : null),
+                AllowsDowngrade = named is not null,
+                Backup = backup,
+                Origin = backup is null ? "" : ProgramFolder.DigestOf(backup),
+                AllowsDowntime = parsed.GetValue(downtime),
+                AreClientsReady = parsed.GetValue(ready),
+                WaitMax = TimeSpan.FromSeconds(parsed.GetValue(wait)),
+            };
+            options.Program?.ForCopy(backup is null ? [] : [backup]); // It refuses a program with a secret.
+            var output = parsed.InvocationConfiguration.Output;
+            return new Deployment(folder, remotes, options, output, cancellation).RunAsync();
+        }));
+        return command;
+    }
+
+    public static Command Recover()
+    {
+        var folder = new Argument<string>("folder") { Description = "A new folder, or an old copy of the lost one." };
+        var host = new Argument<string>("host") { Description = "The machine of any member." };
+        var command = new Command("recover", "Write a lost folder again, from the files of the members.")
+        {
+            folder, host,
+        };
+        command.SetAction((parsed, _) => WithMachinesAsync(parsed, async remotes =>
+        {
+            var path = UserPath.Resolve(parsed.GetRequiredValue(folder));
+            await new FolderRecovery(path, remotes, parsed.InvocationConfiguration.Output)
+                .RunAsync(parsed.GetRequiredValue(host)).ConfigureAwait(false);
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    public static Command Stop()
+    {
+        // No variable may choose the cluster that stops.
+        var folder = new Argument<string>("folder") { Description = "The folder of the cluster." };
+        var command = new Command("stop", "Stop and disable all members, as before a restore. Their data stays.")
+        {
+            folder,
+        };
+        command.SetAction((parsed, _) => WithMachinesAsync(parsed, remotes => StopAsync(
+            new ClusterFolder(UserPath.Resolve(parsed.GetRequiredValue(folder))), remotes,
+            parsed.InvocationConfiguration)));
+        return command;
+    }
+
+    private static async Task<int> StopAsync(
+        ClusterFolder folder, RemoteMachines remotes, InvocationConfiguration streams)
+    {
+        var plan = folder.ReadPlan();
+        var code = ExitCode.Ok;
+        await remotes.ConnectAsync(plan.Members.Select(static member => member.Host)).ConfigureAwait(false);
+        foreach (var member in plan.Members)
+        {
+            if (remotes.FailureOf(member.Host) is { } failure)
+            {
+                streams.Error.WriteLine($"synod: {failure}. Make sure that {member.Name} does not run or start again");
+                code = ExitCode.Failed;
+                continue;
+            }
+            var machine = new MemberMachine(remotes[member.Host], program: null);
+            var files = MemberFiles.Of(plan.SettingsOf(member), folder.CertificatesDirectory);
+            await machine.LookAsync(files, FolderStamp.None).ConfigureAwait(false);
+            await machine.DisableAsync().ConfigureAwait(false);
+            streams.Output.WriteLine($"{member.Name} does not run, and does not start with its machine.");
+        }
+        return code;
+    }
+
+    private static async Task<int> WithMachinesAsync(ParseResult parsed, Func<RemoteMachines, Task<int>> work)
+    {
+        var remotes = new RemoteMachines();
+        await using (remotes.ConfigureAwait(false))
+        {
+            try
+            {
+                return await work(remotes).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                parsed.InvocationConfiguration.Error.WriteLine("synod: interrupted; repeat this command to go on");
+                return ExitCode.Failed;
+            }
+        }
+    }
+}

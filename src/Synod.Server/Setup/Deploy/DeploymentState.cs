@@ -1,0 +1,62 @@
+namespace Synod.Server.Setup.Deploy;
+
+/// <summary>What a deployment knows of a member's machine.</summary>
+internal sealed record MachineState(string Name)
+{
+    /// <summary>Why ssh has failed; null if the deployment has locked the machine.</summary>
+    public string? Unreachable { get; init; }
+
+    public bool IsRunning { get; init; }
+
+    public bool HasData { get; init; }
+
+    /// <summary>Whether the machine shows any sign of a cluster that has started.</summary>
+    public bool HasBegun { get; init; }
+
+    /// <summary>The differences that need a restart, in words for the operator.</summary>
+    public IReadOnlyList<string> Changes { get; init; } = [];
+
+    public bool HasOldCertificates { get; init; }
+
+    public bool HasOldMemberList { get; init; }
+}
+
+/// <summary>What keeps a cluster below full strength.</summary>
+/// <param name="Member">Empty if the restart of no member may ignore it.</param>
+/// <param name="IsDown">Whether that member does not answer.</param>
+/// <param name="Text">The line for the operator.</param>
+internal sealed record Weakness(string Member, bool IsDown, string Text);
+
+/// <summary>What a majority of the cluster says.</summary>
+/// <param name="Voters">The voters.</param>
+/// <param name="Leaving">The removed members that a store still needs.</param>
+/// <param name="Weaknesses">Empty at full strength.</param>
+internal sealed record ClusterState(
+    IReadOnlyList<string> Voters, IReadOnlyList<string> Leaving, IReadOnlyList<Weakness> Weaknesses);
+
+/// <summary>All that the next step of a deployment depends on.</summary>
+/// <param name="Members">The members of the cluster.</param>
+internal sealed record DeploymentState(IReadOnlyList<MachineState> Members)
+{
+    /// <summary>Null if the cluster does not answer.</summary>
+    public ClusterState? Cluster { get; init; }
+
+    /// <summary>Why the cluster does not answer.</summary>
+    public string Silence { get; init; } = "no member runs";
+
+    /// <summary>Whether the folder has never seen its cluster.</summary>
+    public bool MayFound { get; init; }
+
+    /// <summary>The new members that have no vote yet.</summary>
+    public IReadOnlyList<MachineState> Adding { get; init; } = [];
+
+    public IReadOnlyList<string> Removing { get; init; } = [];
+
+    /// <summary>The removed members whose service and certificates remain.</summary>
+    public IReadOnlyList<MachineState> Retired { get; init; } = [];
+
+    public bool AllowsDowntime { get; init; }
+
+    /// <summary>Whether this deployment has seen full strength. A later weakness can then be its own doing.</summary>
+    public bool WasStrong { get; init; }
+}

@@ -1,0 +1,48 @@
+namespace Synod.Server.Setup.Deploy;
+
+internal enum StepKind
+{
+    /// <summary>Installs a founder with its data directory, and does not start it.</summary>
+    Prepare,
+
+    /// <summary>Ends the folder's right to found.</summary>
+    Found,
+    Start,
+
+    /// <summary>Installs the files that need no restart.</summary>
+    Refresh,
+    Add,
+    Remove,
+
+    /// <summary>Disables the service of a removed member, and revokes its certificates.</summary>
+    Retire,
+    DrainAndRestart,
+    Restart,
+
+    /// <summary>Waits, and plans again.</summary>
+    Wait,
+
+    /// <summary>Ends the deployment with a failure.</summary>
+    Stop,
+}
+
+/// <param name="Kind">What the step does.</param>
+/// <param name="Member">Empty if it concerns the whole cluster.</param>
+/// <param name="Detail">What differs, or the reason for a wait or stop.</param>
+internal sealed record DeploymentStep(StepKind Kind, string Member = "", string Detail = "")
+{
+    public override string ToString() => Kind switch
+    {
+        StepKind.Prepare => $"{Member}: install as a founder",
+        StepKind.Found => "found the cluster",
+        StepKind.Start => $"{Member}: install and start",
+        StepKind.Refresh => $"{Member}: install {Detail}, without a restart",
+        StepKind.Add => $"{Member}: add to the cluster",
+        StepKind.Remove => $"{Member}: remove from the cluster",
+        StepKind.Retire => $"{Member}: disable its service, and revoke its certificates",
+        StepKind.DrainAndRestart => $"{Member}: drain, and restart for {Detail}",
+        StepKind.Restart => $"{Member}: restart without a drain, for {Detail}",
+        StepKind.Wait => $"wait, because {Detail}",
+        _ => $"stop, because {Detail}",
+    };
+}

@@ -1,0 +1,75 @@
+using Synod.Protocol.Etcd;
+using Synod.Server.CommandLine;
+
+namespace Synod.Server.Setup;
+
+/// <summary>
+/// Changes the members of a plan. The cluster says who its members are, and the operator only adds wishes. So an old
+/// copy of the folder can neither remove a new member nor bring back a removed one.
+/// </summary>
+internal static class MemberChanges
+{
+    /// <summary>A wish ends the opposite one for the same member.</summary>
+    /// <exception cref="UserErrorException">A name is unknown, or taken.</exception>
+    public static ClusterPlan Wishing(ClusterPlan plan, IEnumerable<PlannedMember> added, IEnumerable<string> removed)
+    {
+        foreach (var member in added)
+        {
+            if (plan.Members.Union(plan.Adding).FirstOrDefault(each => Collide(each, member)) is { } other)
+            {
+                throw new UserErrorException(
+                    [$"{member} needs another name and address than {other}. A lost disk needs only a deployment"]);
+            }
+            plan = plan.Members.Contains(member)
+                ? plan with { Removing = [.. plan.Removing.Except([member.Name])] }
+                : plan with { Adding = [.. plan.Adding.Union([member])] };
+        }
+        foreach (var name in removed)
+        {
+            var isMember = plan.Members.Any(each => each.Name == name);
+            if (!isMember && !plan.Adding.Any(each => each.Name == name))
+            {
+                throw new UserErrorException([$"--remove: the folder has no member {name}"]);
+            }
+            plan = plan with
+            {
+                Adding = [.. plan.Adding.Where(each => each.Name != name)],
+                Removing = isMember ? [.. plan.Removing.Union([name])] : plan.Removing,
+            };
+        }
+        return plan.Members.Union(plan.Adding).Any(each => !plan.Removing.Contains(each.Name))
+            ? plan
+            : throw new UserErrorException(["--remove: a cluster needs a member"]);
+    }
+
+    /// <summary>A member that another tool has added can lack a name or TLS. It gets no folder.</summary>
+    public static ClusterPlan Following(ClusterPlan plan, IEnumerable<Member> cluster)
+    {
+        List<PlannedMember> members = [];
+        HashSet<string> learners = [];
+        foreach (var member in cluster)
+        {
+            if (ClusterFolder.IsName(member.Name) && member.PeerURLs[0].StartsWith("https:", StringComparison.Ordinal))
+            {
+                members.Add(PlannedMember.Parse($"{member.Name}={member.PeerURLs[0]}"));
+            }
+            if (member.IsLearner)
+            {
+                learners.Add(member.Name);
+            }
+        }
+        var names = members.Select(static member => member.Name).ToHashSet();
+        return plan with
+        {
+            // The order stays, because a new one would change the files of every member.
+            Members = [.. plan.Members.Intersect(members).Union(members)],
+            Adding = [.. plan.Adding.Where(each => !names.Contains(each.Name) || learners.Contains(each.Name))],
+            Removing = [.. plan.Removing.Where(names.Contains)],
+            Retired = [.. plan.Retired.Union(plan.Members).Where(each => !names.Contains(each.Name))],
+        };
+    }
+
+    private static bool Collide(PlannedMember one, PlannedMember other) =>
+        one != other
+        && (one.Name.Equals(other.Name, StringComparison.OrdinalIgnoreCase) || one.PeerUrl == other.PeerUrl);
+}

@@ -1,0 +1,120 @@
+using Synod.Server.Setup;
+using Synod.Server.Setup.Deploy;
+
+namespace Synod.Server.Tests.Setup;
+
+public sealed class DeploymentRuleTests
+{
+    private const int Seeds = 300;
+
+    private static readonly Installation s_machine =
+        new("", new Dictionary<string, string> { ["name"] = "n1", ["data-dir"] = "/data" });
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_deployment_is_safe_under_faults_and_ends_without_them()
+    {
+        var taken = RunWorlds(static state => state);
+
+        Assert.Equal(Enum.GetValues<StepKind>().Except([StepKind.Restart]), taken.Order());
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData("a second founding")]
+    [InlineData("a restart below full strength")]
+    [InlineData("a store can need it")]
+    public void The_judges_find_a_planted_bug(string verdict)
+    {
+        var failure = Record.Exception(() => RunWorlds(state => verdict switch
+        {
+            "a second founding" => state with { Members = [.. state.Members.Select(m => m with { HasBegun = false })] },
+            "a store can need it" =>
+                state with { Retired = [.. state.Retired.Select(m => m with { IsRunning = false })] },
+            _ when state.Cluster is { } cluster && state.Members.Any(m => m.Changes.Count > 0) =>
+                state with { Cluster = cluster with { Weaknesses = [] } },
+            _ => state,
+        }));
+
+        Assert.Matches(verdict, failure?.Message);
+    }
+
+    [Fact]
+    public void A_cluster_without_a_spare_restarts_only_with_consent()
+    {
+        var state = Running("n1", "n2");
+
+        Assert.Equal([StepKind.Stop], KindsOf(state));
+        Assert.Equal([StepKind.Restart, StepKind.Restart], KindsOf(state with { AllowsDowntime = true }));
+    }
+
+    [Fact]
+    public void Consent_to_downtime_skips_no_wait_for_a_weakness_of_the_deployment_itself()
+    {
+        var silent = Running("n1", "n2", "n3") with { Cluster = null, AllowsDowntime = true };
+
+        Assert.Equal(StepKind.Restart, KindsOf(silent)[0]);
+        Assert.Equal(StepKind.Wait, KindsOf(silent with { WasStrong = true })[0]);
+    }
+
+    [Fact]
+    public void A_member_that_hangs_goes_first_and_needs_no_drain()
+    {
+        var state = Running("n1", "n2", "n3");
+        state = state with { Cluster = state.Cluster! with { Weaknesses = [new("n2", IsDown: true, "")] } };
+
+        Assert.Equal(new DeploymentStep(StepKind.Restart, "n2", "a setting"), DeploymentPlanner.Plan(state)[0]);
+    }
+
+    [Fact]
+    public void Nothing_happens_without_the_locks_of_a_majority()
+    {
+        MachineState[] members = [new("n1") { HasData = true }, new("n2") { Unreachable = "no route" }];
+
+        Assert.Equal([StepKind.Stop], KindsOf(new(members)));
+    }
+
+    [Fact]
+    public void Only_a_named_program_replaces_a_newer_one()
+    {
+        var newer = s_machine with { HasProgram = true, ReplacesProgram = true, InstalledVersion = "99.0.1+abc" };
+
+        Assert.Matches("newer program", MachineRules.OfProgram(newer, new()));
+        Assert.Null(MachineRules.OfProgram(newer, new() { AllowsDowngrade = true }));
+        Assert.Null(MachineRules.OfProgram(newer with { InstalledVersion = "0.4.900+abc" }, new()));
+    }
+
+    [Fact]
+    public void All_founders_have_the_same_origin()
+    {
+        var prepared = s_machine with { HasData = true, FoundedFrom = "", PreparedFrom = "monday" };
+        var monday = new DeploymentOptions { Backup = "file", Origin = "monday" };
+
+        Assert.Null(MachineRules.OfOrigin([prepared], founds: true, FoundingKind.Restore, monday));
+        Assert.Matches("another --restore", MachineRules.OfOrigin([prepared], founds: true, FoundingKind.Init, new()));
+        Assert.Matches(
+            "cut short", MachineRules.OfOrigin([prepared with { FoundedFrom = null }], founds: true, null, monday));
+    }
+
+    private static HashSet<StepKind> RunWorlds(Func<DeploymentState, DeploymentState> distort)
+    {
+        HashSet<StepKind> taken = [];
+        for (var seed = 0; seed < Seeds; seed++)
+        {
+            var world = new DeploymentWorld(seed, distort);
+            world.Run();
+            taken.UnionWith(world.Taken);
+        }
+        return taken;
+    }
+
+    private static DeploymentState Running(params string[] names) => new(
+        [.. names.Select(static name =>
+            new MachineState(name) { IsRunning = true, HasData = true, Changes = ["a setting"] })])
+    {
+        Cluster = new ClusterState(names, [], []),
+    };
+
+    private static List<StepKind> KindsOf(DeploymentState state) =>
+        DeploymentPlanner.Plan(state).ConvertAll(static step => step.Kind);
+}
