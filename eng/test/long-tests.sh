@@ -16,6 +16,7 @@ long_parts=(
   'releases     Rolling upgrades from the last release, and the refusal of older ones'
   'packages     The .NET tool, the examples of the packages, and trimmed and native applications'
   'deployments  100 deployments of instances with discovery, and restarts'
+  'ssh          synod setup deploy with real sshd and systemd: kills, rivals, faults, authorities and an upgrade'
   'absence      A quarter of an hour without one node, and rolling restarts'
   'disks        Power failures on full disks of ext4, XFS and btrfs'
   'kubernetes   The Helm chart, Compose, and the control plane of Kubernetes on three members'
@@ -161,6 +162,19 @@ long_deployments() {
   run_job check restarts bench/deployments.py "$TESTED_SYNOD" --restarts 5
 }
 
+# Builds the last release, and prints the folder of its executable.
+build_last_release() {
+  eng/test/build-release.sh "$(sed -n 's|.*<ReleaseCommit>\(.*\)</.*|\1|p' eng/build/Version.props)" src/Synod.Server
+}
+
+long_ssh() {
+  local released scenario
+  need_executable && released=$(build_last_release) || return
+  for scenario in kills rivals faults authority upgrade; do
+    run_as_root "ssh-$scenario" eng/platforms/deploy.py "$TESTED_SYNOD" "$scenario" --released "$released/synod"
+  done
+}
+
 long_absence() {
   need_executable && run_job check absence bench/absence.py --synod "$TESTED_SYNOD" --minutes 15 --deployments 50 --ttl 300
 }
@@ -182,10 +196,8 @@ check_kubernetes() {
 }
 
 long_kubernetes() {
-  local commit released
-  need_executable || return
-  commit=$(sed -n 's|.*<ReleaseCommit>\(.*\)</.*|\1|p' eng/build/Version.props)
-  released=$(eng/test/build-release.sh "$commit" src/Synod.Server) || return
+  local released
+  need_executable && released=$(build_last_release) || return
   run_job check helm-chart check_kubernetes eng/platforms/kubernetes.py "$released/synod"
   run_job check compose check_kubernetes eng/platforms/compose.py "$released/synod"
   run_job check control-plane check_kubernetes eng/platforms/kubernetes-store.py

@@ -89,7 +89,11 @@ test_the_system() {
   # The package tests use the projects' build directories, so they must not run beside eng/publish.sh.
   run_test_project Packages 10 "$end_to_end" "$packaging&$without_root" &
   run_test_project "$end_to_end" 0 "$end_to_end" "$not_packaging&$without_root" &
-  { run_root_tests Root "$with_root"; run_test_project "$console" 0 "$console" "$without_root"; } &
+  {
+    run_root_tests Root "$with_root"
+    run_as_root ssh eng/platforms/deploy.py "$TESTED_SYNOD" first-days
+    run_test_project "$console" 0 "$console" "$without_root"
+  } &
   wait
 }
 

@@ -1,0 +1,386 @@
+#!/usr/bin/env python3
+"""Runs synod setup deploy against machines with the real sshd and systemd, while a client writes. It needs root."""
+import argparse
+import base64
+import collections.abc
+import http.client
+import json
+import os
+import pathlib
+import random
+import re
+import shutil
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+from machines import Machine, Network, run, wait_for
+
+COMMAND_SECONDS = 600
+PAUSE_SECONDS_MAX = 15  # Longer than a few elections on a busy machine, and shorter than any lost majority here.
+ODD_NAME = "it's $(my) prod"
+
+
+class Writer(threading.Thread):
+    """Writes numbered keys as the user shop. Each request is a new connection, with the files that shop has then."""
+
+    def __init__(self, network: Network, folder: pathlib.Path) -> None:
+        super().__init__(daemon=True)
+        self.network = network
+        self.take(folder)
+        self.acknowledged: list[int] = []
+        self.longest_pause = 0.0
+        self.is_done = False
+        self.start()
+        self.await_write()
+
+    def take(self, folder: pathlib.Path, reads_one_authority: bool = False) -> None:
+        files = folder / "users/shop"
+        authorities = (files / "ca.crt").read_text()
+        if reads_one_authority:  # As keytool does.
+            authorities = "".join(authorities.partition("-----END CERTIFICATE-----")[:2])
+        context = ssl.create_default_context(cadata=authorities)
+        context.load_cert_chain(files / "shop.crt", files / "shop.key")
+        self.context = context
+
+    def call(self, host: str, action: str, **fields: str) -> str | None:
+        body = json.dumps({name: base64.b64encode(text.encode()).decode() for name, text in fields.items()})
+        connection = http.client.HTTPSConnection(host, 2379, timeout=3, context=self.context)
+        try:
+            connection.request("POST", f"/v3/kv/{action}", body)
+            answer = connection.getresponse()
+            return answer.read().decode() if answer.status == 200 else None
+        except (OSError, http.client.HTTPException):
+            return None  # The caller tries another member.
+        finally:
+            connection.close()
+
+    def run(self) -> None:
+        number, last, place = 0, time.monotonic(), 0
+        while not self.is_done:
+            number += 1
+            hosts = [machine.host for machine in list(self.network.machines.values())]
+            is_written = self.call(hosts[place % len(hosts)], "put", key=f"shop/{number}", value="x") is not None
+            self.longest_pause = max(self.longest_pause, time.monotonic() - last)
+            if is_written:
+                self.acknowledged.append(number)
+                last = time.monotonic()
+            else:
+                place += 1
+            time.sleep(0.05)
+
+    def await_write(self) -> None:
+        before = len(self.acknowledged)
+        wait_for("a write is acknowledged", lambda: len(self.acknowledged) > before + 1)
+
+    def finish(self, machines: list[Machine]) -> None:
+        self.await_write()
+        self.is_done = True
+        self.join()
+        print(f"{len(self.acknowledged)} writes, longest pause {self.longest_pause:.1f} s", flush=True)
+        assert self.longest_pause < PAUSE_SECONDS_MAX
+        self.verify(machines, self.acknowledged)
+
+    def verify(self, machines: list[Machine], numbers: list[int]) -> None:
+        for machine in machines:
+            answer = self.call(machine.host, "range", key="shop/", range_end="shop0")
+            assert answer is not None, f"{machine.host} does not serve shop"
+            keys = {base64.b64decode(pair["key"]).decode() for pair in json.loads(answer)["kvs"]}
+            assert keys >= {f"shop/{number}" for number in numbers}, f"{machine.host} has lost writes"
+
+
+class Operator:
+    def __init__(self, synod: str, released: str | None, network: Network) -> None:
+        self.synod = os.path.abspath(synod)
+        self.released = os.path.abspath(released) if released else ""
+        self.network = network
+        self.folder = network.work / ODD_NAME
+        self.machines = network.boot(1, 2, 3)
+
+    def start(self, *words: object, program: str = "") -> subprocess.Popen[str]:
+        print("$ synod", *words, flush=True)
+        return subprocess.Popen(
+            [program or self.synod, *map(str, words)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+            stdin=subprocess.DEVNULL, env={**os.environ, "SYNOD_PROFILE": str(self.folder)})
+
+    def end(self, process: subprocess.Popen[str]) -> str:
+        try:
+            output = process.communicate(timeout=COMMAND_SECONDS)[0]
+        finally:
+            process.kill()
+        print(output, end="", flush=True)
+        return output
+
+    def run(self, *words: object, code: int = 0, says: str = "", program: str = "") -> str:
+        process = self.start(*words, program=program)
+        output = self.end(process)
+        assert process.returncode == code, f"the exit code is {process.returncode}"
+        assert re.search(says, output), f"the output lacks: {says}"
+        return output
+
+    def deploy(self, *words: object, code: int = 0, says: str = "") -> str:
+        return self.run("setup", "deploy", *words, code=code, says=says)
+
+    def new(self, *words: object, program: str = "") -> None:
+        members = [f"n{number}={machine.host}" for number, machine in enumerate(self.machines, 1)]
+        self.run("setup", "new", self.folder, *members, *words, program=program)
+
+    def found(self, *words: object) -> Writer:
+        self.new(*words)
+        self.deploy(says="found the cluster")
+        self.run("user", "add", "shop", "--prefix", "shop/")
+        return Writer(self.network, self.folder)
+
+    def starts(self) -> list[str]:
+        return [machine.service("InvocationID") for machine in self.machines]
+
+    def require_one_at_a_time(self) -> None:
+        """The journals show that no member has begun to stop before the previous one was ready again."""
+        events = sorted(
+            (int(entry["__MONOTONIC_TIMESTAMP"]), entry["JOB_TYPE"], machine.host)
+            for machine in self.machines
+            for entry in map(json.loads, machine.shell("journalctl -q -o json UNIT=synod.service").splitlines())
+            if (entry.get("JOB_TYPE"), entry.get("JOB_RESULT")) in (("stop", None), ("start", "done")))
+        stopped: set[str] = set()
+        assert any(kind == "stop" for _, kind, _ in events)
+        for _, kind, host in events:
+            stopped = stopped | {host} if kind == "stop" else stopped - {host}
+            assert len(stopped) < 2, events
+
+    def kill_until_done(self, chance: random.Random, *words: object) -> None:
+        """Kills each deployment during its first or second step."""
+        for _ in range(60):
+            process = self.start("setup", "deploy", *words)
+            assert process.stdout is not None
+            steps = chance.choice([1, 2, 2])
+            for line in process.stdout:
+                print(line, end="", flush=True)
+                steps -= re.match(r"n\d: (?!copy)|found", line) is not None
+                if steps == 0:
+                    time.sleep(chance.choice([0, 0.05, 0.3, 1]) * chance.random())
+                    process.kill()
+                    break
+            if process.wait() >= 0:
+                assert process.returncode == 0
+                return
+        raise AssertionError("the deployments make no progress")
+
+
+def first_days(operator: Operator) -> None:
+    """Founds a cluster, changes a setting, renews all certificates, and refuses an old copy of the folder."""
+    writer = operator.found()
+    old_copy = operator.folder.with_name("copy")
+    shutil.copytree(operator.folder, old_copy)
+    before = operator.starts()
+    operator.run("setup", "update", "--renew", says="shop has a new certificate")
+    operator.deploy(says="n3: install certificates")
+    writer.take(operator.folder)
+    operator.run("setup", "update", "--set", "backup-dir=/var/backups/$(reboot);x")
+    operator.deploy("--dry-run", says="n2: drain, and restart for backup-dir")
+    assert operator.starts() == before
+    operator.deploy()
+    assert not set(operator.starts()) & set(before)
+    assert operator.machines[0].shell("stat -c %U '/var/backups/$(reboot);x'") == "synod"
+    operator.require_one_at_a_time()
+    operator.deploy(says="No machine differs")
+    operator.run("setup", "update", "--profile", old_copy, "--set", "log-level=warn")
+    operator.deploy("--profile", old_copy, code=1, says="newer copy")
+    writer.finish(operator.machines)
+
+
+def kills(operator: Operator) -> None:
+    """Kills the command while it founds, restarts, and replaces a member."""
+    seed = random.randrange(1 << 32)
+    print(f"seed {seed}")
+    chance = random.Random(seed)
+    operator.new("--serve", "redis,s3")
+    operator.kill_until_done(chance)
+    operator.run("user", "add", "shop", "--prefix", "shop/")
+    writer = Writer(operator.network, operator.folder)
+    operator.run("setup", "update", "--set", "log-format=json", "--renew")
+    operator.kill_until_done(chance)
+    operator.require_one_at_a_time()
+    old = operator.machines.pop(0)
+    operator.machines += operator.network.boot(4)
+    operator.run("setup", "update", "--add", f"n4={operator.machines[2].host}", "--remove", "n1")
+    operator.kill_until_done(chance)
+    assert (old.service("MainPID"), old.service("NRestarts"), old.service("UnitFileState")) == ("0", "0", "disabled")
+    old.shell("systemctl start synod")
+    wait_for("the removed member ends", lambda: old.service("ExecMainStatus") != "0")
+    assert old.service("ActiveState") == "failed", "a removed member must not be restarted"
+    writer.finish(operator.machines)
+
+
+def rivals(operator: Operator) -> None:
+    """Two copies of a folder found and change the cluster at the same time."""
+    operator.new()
+    copy = operator.folder.with_name("copy")
+    for setting in ("", "log-format=json"):
+        if setting:
+            operator.run("user", "add", "shop", "--prefix", "shop/")
+            writer = Writer(operator.network, operator.folder)
+            operator.run("setup", "update", "--set", setting)
+        shutil.copytree(operator.folder, copy, dirs_exist_ok=True)
+        both = [operator.start("setup", "deploy", "--profile", folder) for folder in (operator.folder, copy)]
+        outputs = [operator.end(process) for process in both]
+        assert sum("Plan:" in output for output in outputs) == 1
+        assert all(re.search("full strength|another deployment", output) for output in outputs)
+        operator.deploy(says="No machine differs")
+    operator.require_one_at_a_time()
+    writer.finish(operator.machines)
+
+
+def faults(operator: Operator) -> None:
+    """An unknown host key, a cut, a setting that prevents the start, lost disks and a lost machine."""
+    known = operator.network.known_hosts.read_text()
+    operator.new()
+    first_copy = operator.folder.with_name("copy")
+    shutil.copytree(operator.folder, first_copy)
+    operator.network.known_hosts.write_text("")
+    operator.deploy(code=1, says="Host key verification failed")
+    operator.network.known_hosts.write_text(known)
+    operator.deploy()
+    operator.run("user", "add", "shop", "--prefix", "shop/")
+    writer = Writer(operator.network, operator.folder)
+    first, second, third = operator.machines
+
+    third.wipe()
+    assert "founder" not in operator.deploy("--profile", first_copy, says="n3: install and start")
+
+    operator.run("setup", "update", "--set", "log-format=json")
+    before = operator.starts()
+    process = operator.start("setup", "deploy", "--wait", 20)
+    assert process.stdout is not None
+    next(line for line in process.stdout if line.startswith("n1: drain"))
+    wait_for("n1 restarts", lambda: first.service("InvocationID") != before[0])
+    wait_for("n1 is ready", lambda: first.service("SubState") == "running")
+    third.connect(False)
+    operator.end(process)
+    assert process.returncode == 1
+    third.connect(True)
+    operator.deploy()
+
+    before = operator.starts()
+    operator.run("setup", "update", "--set", "listen-metrics-urls=http://0.0.0.0:22")
+    operator.deploy(code=1, says="(?s)n1 does not stay up.*22")
+    assert operator.starts()[1:] == before[1:]
+    operator.run("setup", "update", "--set", "listen-metrics-urls=")
+    operator.deploy()
+    assert operator.starts()[1:] == before[1:]
+
+    second.switch_off()
+    operator.deploy(code=1, says="n2 cannot be reached")
+    operator.machines = [first, third, *operator.network.boot(4)]
+    operator.run("setup", "update", "--add", f"n4={operator.machines[2].host}", "--remove", "n2")
+    operator.deploy()
+    writer.finish(operator.machines)
+
+    for machine in operator.machines:
+        machine.wipe()
+    operator.deploy(code=1, says="no member has data")
+
+
+def authority(operator: Operator) -> None:
+    """Replaces the authority, loses the folder twice, and restores onto other machines."""
+    writer = operator.found()
+    before = operator.starts()
+    operator.run("certs", "replace-authority", "--begin", code=4)
+    operator.deploy(says="Step 3 of 4: the clients")
+    writer.verify(operator.machines, [])
+    writer.take(operator.folder, reads_one_authority=True)
+    writer.verify(operator.machines, [])
+    writer.await_write()
+    operator.deploy("--clients-ready", says="The authority is replaced")
+    writer.verify(operator.machines, [])
+
+    old_copy = operator.folder.with_name("copy")
+    shutil.copytree(operator.folder, old_copy)
+    operator.run("setup", "update", "--renew")
+    operator.deploy()
+    operator.run("certs", "revoke", "n1", "root", "--earlier")
+    operator.folder = old_copy
+    operator.run("setup", "update", "--set", "log-level=warn")
+    operator.deploy(code=1, says="synod setup recover")
+    run("cp", "-r", old_copy / "members/n1", operator.machines[0].disk / "opt")
+    assert "newer copy" in operator.machines[0].shell("synod setup install /opt/n1 2>&1")
+    operator.run("setup", "recover", old_copy, operator.machines[1].host, says="keeps its authority")
+    operator.deploy(says="No machine differs")
+
+    operator.folder = old_copy.with_name("found")
+    operator.run("setup", "recover", operator.folder, operator.machines[1].host)
+    operator.deploy(says="Step 2 of 4: the clients")
+    writer.verify(operator.machines, [])
+    operator.run("setup", "update", "--renew", code=1, says="would refuse")
+    operator.run("user", "add", "shop")
+    writer.take(operator.folder)
+    writer.await_write()
+    operator.deploy("--clients-ready", says="The authority is replaced")
+    assert operator.starts() == before
+    writer.finish(operator.machines)
+
+    backup, old = operator.folder.with_name("monday's backup"), operator.folder
+    operator.run("backup", backup)
+    operator.deploy("--restore", backup, code=1, says="founded before")
+    operator.run("setup", "stop", old)
+    assert all(machine.service("UnitFileState") == "disabled" for machine in operator.machines)
+    operator.machines, operator.folder = operator.network.boot(4, 5, 6), old.with_name("restored")
+    operator.new("--from", old)
+    operator.deploy(code=1, says="--restore")
+    operator.deploy("--restore", backup)
+    operator.deploy("--restore", backup, says="No machine differs")
+    writer.verify(operator.machines, writer.acknowledged)
+
+
+def upgrade(operator: Operator) -> None:
+    """Upgrades a cluster that the last release has installed by hand."""
+    operator.new("--serve", "redis,s3", program=operator.released)
+    for number, machine in enumerate(operator.machines, 1):
+        run("cp", "-r", pathlib.Path(operator.released).parent, machine.disk / "opt/unpacked")
+        run("cp", "-r", operator.folder / f"members/n{number}", machine.disk / "opt/folder")
+        assert "is started" in machine.shell("/opt/unpacked/synod setup install /opt/folder --init")
+    wait_for("the cluster serves", lambda: operator.start("put", "a", "b", program=operator.released).wait() == 0)
+    operator.run("user", "add", "shop", "--prefix", "shop/", program=operator.released)
+    writer = Writer(operator.network, operator.folder)
+    first = operator.machines[0]
+    run("cp", "-r", pathlib.Path(operator.synod).parent, first.disk / "opt/newer")
+    assert "runs another program" in first.shell("/opt/newer/synod setup install /opt/folder 2>&1")
+
+    operator.deploy(says="n3: drain, and restart for the program")
+    version = operator.run("--version").strip()
+    assert all(machine.shell("synod --version") == version for machine in operator.machines)
+    wait_for("the new format begins", lambda: first.shell("head -1 /var/lib/synod/identity").endswith("9"))
+    operator.require_one_at_a_time()
+    writer.finish(operator.machines)
+
+
+SCENARIOS: dict[str, collections.abc.Callable[[Operator], None]] = {
+    each.__name__.replace("_", "-"): each for each in (first_days, kills, rivals, faults, authority, upgrade)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("synod", help="the executable")
+    parser.add_argument("scenario", choices=SCENARIOS)
+    parser.add_argument("--released", help="the executable of the last release, for upgrade")
+    arguments = parser.parse_args()
+    if os.getpid() != 1:  # When this process ends, so do all machines.
+        os.execvp("unshare", ["unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc",
+                              sys.executable, "-B", *sys.argv])
+    with tempfile.TemporaryDirectory(prefix="synod-deploy-") as work:
+        network = Network(pathlib.Path(work))
+        try:
+            SCENARIOS[arguments.scenario](Operator(arguments.synod, arguments.released, network))
+        except AssertionError:
+            for machine in network.machines.values():
+                if machine.process is not None:
+                    print(machine.host, machine.shell("journalctl -q -n 15 -u synod"))
+            raise
+        finally:
+            network.close()
+
+
+if __name__ == "__main__":
+    main()
