@@ -38,10 +38,7 @@
 - name: Operate
   items:
   - href: operate/set-up-a-cluster.md
-  - href: operate/users-and-roles.md
-  - href: operate/install-and-run.md
   - href: operate/platforms.md
-  - href: operate/configuration.md
   - href: operate/checklist-for-production.md
   - href: operate/replace-etcd.md
   - href: operate/kubernetes.md
@@ -77,6 +74,8 @@
   - href: reference/differences-in-detail.md
   - href: reference/health-pages-and-checks.md
   - href: reference/permissions-logins-and-certificates.md
+  - href: reference/security-by-hand.md
+  - href: reference/changes-of-members.md
   - href: reference/audit-lines.md
   - href: reference/the-consoles-api.md
   - href: reference/limits-and-options-of-backups.md
@@ -182,6 +181,10 @@
     - href: decisions/0132-a-call-that-fails-throws.md
     - href: decisions/0133-transactions-on-csharp-objects-check-all-that-they-read.md
     - href: decisions/0140-each-key-has-one-queue.md
+    - href: decisions/0141-a-deployment-plans-each-step-again.md
+    - href: decisions/0142-a-deployment-founds-only-once.md
+    - href: decisions/0143-a-folder-must-descend-from-the-installed-one.md
+    - href: decisions/0144-the-old-authority-signs-the-new-one.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md
