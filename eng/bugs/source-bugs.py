@@ -822,6 +822,12 @@ def copy_source():
     for name in ("Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "global.json"):
         shutil.copy(ROOT / name, COPY / name)
     shutil.copytree(ROOT / "eng", COPY / "eng", dirs_exist_ok=True)
+    # An assembly shows its internal types to the projects that its build finds. The hunter and the tests need them.
+    for pattern in ("tools/*/*.csproj", "tests/*/*.csproj", "tests/*/*/*.csproj"):
+        for project in ROOT.glob(pattern):
+            copy = COPY / project.relative_to(ROOT)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(project, copy)
 
 
 def plant(root, write):
