@@ -52,7 +52,10 @@ internal sealed class RedisApi : IConnectionApi
         _node = new PromptRegisters(node);
         _options = options;
         _clients = options.Clients ?? new("redis") { Authenticator = options.Authenticator };
-        _requests = new ByteBudget(_clients.Claim("requests", options.ReceivedBytesMax, ShareBytesMin));
+        _requests = new ByteBudget(_clients.Claim("requests", options.ReceivedBytesMax, ShareBytesMin))
+        {
+            Spill = _clients.Spill,
+        };
         _answers = new ByteBudget(_clients.Claim("answers", options.AnswersBytesMax, ShareBytesMin))
         {
             Spill = _clients.Spill,

@@ -149,7 +149,8 @@ internal sealed class ZeroMqApi : IConnectionApi
     private async Task ServeAsync(ConnectionContext connection, ClientChannel channel)
     {
         using var handshakeParser = new MessageParser(SubscriptionBytesMax, 1, _received);
-        var (login, client) = (_clients.LoginOf(connection), new MessageChannel(channel, _clients.Requests));
+        var login = _clients.LoginOf(connection);
+        var client = new MessageChannel(channel, _clients.Requests, _received);
         channel.SetDeadline(HandshakeTimeout);
         var (wantsUpdates, problem) = await Handshake.RunAsync(channel, handshakeParser, login).ConfigureAwait(false);
         channel.SetDeadline(Timeout.InfiniteTimeSpan);

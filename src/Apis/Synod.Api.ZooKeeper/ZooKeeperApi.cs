@@ -32,7 +32,10 @@ internal sealed class ZooKeeperApi : IConnectionApi
         ArgumentNullException.ThrowIfNull(store);
         (Node, Store, ListenUrls, Clients) = (node, store, listenUrls, node.ContextOf(TreeState.Name));
         var longest = Math.Max(ShareBytesMin, store.Options.RequestBytesMax);
-        Requests = new ByteBudget(Clients.Claim("requests", node.Memory.RequestsBytesMax, longest));
+        Requests = new ByteBudget(Clients.Claim("requests", node.Memory.RequestsBytesMax, longest))
+        {
+            Spill = Clients.Spill,
+        };
         Answers = new ByteBudget(Clients.Claim("answers", node.Memory.AnswersBytesMax, longest))
         {
             Spill = Clients.Spill,

@@ -39,6 +39,29 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     /// <summary>Whether an incomplete message holds memory while other messages are refused.</summary>
     public bool IsBlockingOthers => _bytes.Count > 0 && budget?.FreeBytes <= 0;
 
+    /// <summary>The bytes of the frames of an incomplete message.</summary>
+    public ReadOnlySpan<byte> Received => CollectionsMarshal.AsSpan(_bytes);
+
+    /// <summary>The rest of an incomplete frame; 0 if there is none, or if it is being discarded.</summary>
+    public int MissingBytes => _isInBody && _problem is null ? (int)_left : 0;
+
+    /// <summary>Frees <see cref="Received"/> while bytes are missing. Those bytes are then missing too.</summary>
+    public void Withdraw()
+    {
+        _left += _bytes.Count;
+        budget?.Take(-_bytes.Count);
+        _bytes.Clear();
+        _bytes.TrimExcess();
+    }
+
+    /// <summary>Takes the withdrawn bytes before the next read, and perhaps some but not all that follow.</summary>
+    public void PutBack(ReadOnlySpan<byte> bytes)
+    {
+        _left -= bytes.Length;
+        budget?.Take(bytes.Length);
+        _bytes.AddRange(bytes);
+    }
+
     /// <summary>Reads up to the end of the next message.</summary>
     /// <param name="input">The received bytes; the read part is removed.</param>
     /// <param name="message">The message.</param>

@@ -209,8 +209,9 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Contains("no memory for its unread answers", Assert.Single(lines), StringComparison.Ordinal);
     }
 
-    private MessageChannel NewClient(Wire wire) =>
-        new(new(wire.Connection, _budget, new("ZeroMQ", NullLogger.Instance), TimeProvider.System), new());
+    private MessageChannel NewClient(Wire wire) => new(
+        new(wire.Connection, _budget, new("ZeroMQ", NullLogger.Instance), TimeProvider.System), new(),
+        received: new(long.MaxValue));
 
     private UpdateConnection NewUpdates(Wire wire) =>
         new(NewClient(wire), server.Node, new(), _subscribed, TimeProvider.System);

@@ -34,6 +34,27 @@ public sealed class MessageParserTests
     }
 
     [Fact]
+    public void A_withdrawn_message_has_no_memory_and_continues_after_its_bytes_are_put_back()
+    {
+        var budget = new Budget(long.MaxValue);
+        using var parser = new MessageParser(BytesMax, FramesMax, budget);
+        byte[][] frames = [[1, 2], [3, 4, 5, 6, 7], [8]];
+        var bytes = Write(frames);
+        ReadOnlyMemory<byte> input = bytes.AsMemory(..^6);
+        Assert.False(parser.TryRead(ref input, out _));
+        Assert.Equal([1, 2, 3, 4], parser.Received.ToArray());
+        Assert.Equal(3, parser.MissingBytes);
+
+        parser.Withdraw();
+        Assert.Equal((0, 7), (budget.Bytes, parser.MissingBytes));
+        parser.PutBack([1, 2, 3, 4, 5, 6]);
+        input = bytes.AsMemory(^4..);
+        Assert.True(parser.TryRead(ref input, out var message));
+        Assert.Equal(frames, Frames(message));
+        Assert.Equal(0, budget.Bytes);
+    }
+
+    [Fact]
     public void A_message_that_is_too_long_keeps_its_first_frames_and_the_next_one_is_read()
     {
         var budget = new Budget(long.MaxValue);

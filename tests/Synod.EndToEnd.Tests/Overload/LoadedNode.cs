@@ -8,9 +8,9 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
     : IAsyncDisposable
 {
     public const int LargeKey = 1;
+    public const int LargeBytes = 1_000_000;
 
     private const long ContainerBytes = 512 << 20;
-    private const int LargeBytes = 1_000_000;
     private const int FillWriters = 8;
     private const int ObjectsPerMegabyte = 13_000;
 
@@ -103,8 +103,9 @@ internal sealed class LoadedNode(TestCluster cluster, ClientPort[] ports, string
     public static byte[] ManyReads(ClientPort port) =>
         [.. Enumerable.Repeat(port.Read(LargeKey).Request, 200).SelectMany(static request => request)];
 
-    public ReadOnlyMemory<byte> IncompleteWrite(ClientPort port) =>
-        port.Write(NextKey(), LargeBytes)[0].Request.AsMemory(..^1000);
+    public Step[] LargeWrite(ClientPort port) => port.Write(NextKey(), LargeBytes);
+
+    public ReadOnlyMemory<byte> IncompleteWrite(ClientPort port) => LargeWrite(port)[0].Request.AsMemory(..^1000);
 
     /// <summary>One client writes and reads huge values, and a ZODB client also a huge transaction.</summary>
     public async Task WriteHugeAsync(ClientPort port, int[] lengthsInMegabytes)

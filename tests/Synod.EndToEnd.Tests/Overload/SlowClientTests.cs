@@ -34,10 +34,37 @@ public sealed class SlowClientTests(ITestOutputHelper output)
             for (var client = 0; client < SlowTransfers; client++)
             {
                 await slow.AddReaderAsync(port.Read(LoadedNode.LargeKey));
-                await (port is S3Port ? slow.AddWriterAsync(node.IncompleteWrite(port)) : Task.CompletedTask);
+                await (port is S3Port ? slow.AddWriterAsync(node.LargeWrite(port)) : Task.CompletedTask);
             }
             await node.AssertServesAsync(port, ShortBytes);
         }
+    }
+
+    [Theory]
+    [InlineData("Redis")]
+    [InlineData("ZEO")]
+    [InlineData("ZeroMQ")]
+    [InlineData("ZooKeeper")]
+    [Checklist("30")]
+    public async Task A_long_write_passes_a_hundred_slow_ones_which_still_succeed(string protocol)
+    {
+        await using var node = await LoadedNode.StartAsync(output);
+        await node.PrepareAsync();
+        var port = node.Ports.Single(port => port.Name == protocol);
+        using var slow = new SlowClients(port);
+        List<Func<Task<string?>>> endings = [];
+        for (var client = 0; client < SlowTransfers; client++)
+        {
+            endings.Add(await slow.AddWriterAsync(node.LargeWrite(port), quickBytes: 3 * ShortBytes));
+        }
+
+        await node.AssertServesAsync(port, LoadedNode.LargeBytes);
+        foreach (var group in endings.Chunk(10))
+        {
+            Assert.Null(await group[^1]());
+        }
+
+        Assert.DoesNotContain("does not complete its request", node.Node.Log, StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -7,6 +7,7 @@ internal sealed class SlowClients(ClientPort port) : IDisposable
 {
     private const int StepBytes = 64 << 10;
     private const int ReadsPerClient = 100;
+    private const int WithheldBytes = 1000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -28,18 +29,32 @@ internal sealed class SlowClients(ClientPort port) : IDisposable
         _ = RunAsync(() => client.TryReadAsync(StepBytes, _ends.Token));
     }
 
-    public async Task AddWriterAsync(ReadOnlyMemory<byte> request)
+    /// <summary>Sends the first step of a write slowly, but not its last bytes.</summary>
+    /// <param name="write">The steps.</param>
+    /// <param name="quickBytes">The bytes that are sent at once.</param>
+    /// <returns>Sends the rest at once. Its result is null after success, and otherwise the error.</returns>
+    public async Task<Func<Task<string?>>> AddWriterAsync(Step[] write, int quickBytes = 0)
     {
         var client = new PortClient(port);
         _clients.Add(client);
         Assert.Null(await client.BeginAsync([], default, _ends.Token));
-        _ = RunAsync(async () =>
+        var request = write[0].Request;
+        var sent = 0;
+        var isEnding = false;
+        var sending = RunAsync(async () =>
         {
-            var step = request[..Math.Min(StepBytes / 4, request.Length)];
-            request = request[step.Length..];
-            await client.SendAsync(step, _ends.Token);
-            return true;
+            var end = Math.Min(Math.Max(quickBytes, sent + (StepBytes / 4)), request.Length - WithheldBytes);
+            await client.SendAsync(request.AsMemory(sent..end), _ends.Token);
+            sent = end;
+            return !Volatile.Read(ref isEnding);
         });
+        return async () =>
+        {
+            Volatile.Write(ref isEnding, true);
+            await sending;
+            Step[] rest = [write[0] with { Request = request[sent..] }, .. write[1..]];
+            return await client.ContinueAsync(rest, _ends.Token);
+        };
     }
 
     public void Dispose()

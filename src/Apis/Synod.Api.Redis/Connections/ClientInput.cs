@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Synod.Api.Redis.Protocol;
 using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
@@ -34,6 +35,9 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
 
     public ReceiveBuffer Received { get; } = new(budget);
 
+    /// <summary>The caller passes all of <see cref="Received"/> to it before the next read.</summary>
+    public RespParser Parser { get; } = new();
+
     /// <summary>Whether the client has ended its input, and all of it was taken.</summary>
     public bool HasEnded { get; private set; }
 
@@ -54,7 +58,14 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
             _takenBytes = Received.Span.Length;
             channel.ContinueWithNextRequest();
         }
-        return _failed is null ? channel.ReadAsync(isInRequest: Received.IsLarge) : new ValueTask<ReadResult>(_failed);
+        if (_failed is not null)
+        {
+            return new ValueTask<ReadResult>(_failed);
+        }
+        // A command that returns from the disk waits for memory, so its connection must hold no other bytes.
+        return Received.IsLarge && _aheadBytes == 0
+            ? channel.ReadAsync(new OpenCommand(Received, Parser, budget))
+            : channel.ReadAsync(isInRequest: Received.IsLarge);
     }
 
     /// <summary>Moves bytes to <see cref="Received"/>. Returns false if there is no memory for them.</summary>

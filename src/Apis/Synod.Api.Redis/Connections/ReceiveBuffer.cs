@@ -35,6 +35,20 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
         return true;
     }
 
+    /// <summary>Gives an empty buffer room for <see cref="Append"/>, even above the limit of the budget.</summary>
+    public void Begin(int bytes)
+    {
+        _bytes = ArrayPool<byte>.Shared.Rent(bytes);
+        budget.Take(_bytes.Length);
+    }
+
+    /// <summary>Adds bytes for which the buffer has room.</summary>
+    public void Append(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(_bytes.AsSpan(_end));
+        _end += bytes.Length;
+    }
+
     /// <summary>Removes bytes from the start. An empty buffer uses no memory.</summary>
     public void Consume(int count)
     {

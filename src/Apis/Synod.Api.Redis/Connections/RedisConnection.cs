@@ -35,7 +35,6 @@ internal sealed class RedisConnection(
     private static readonly TimeSpan SendEvery = TimeSpan.FromSeconds(1);
 
     private readonly CommandDispatch _dispatch = new(session, batch, published);
-    private readonly RespParser _parser = new();
     private readonly ClientInput _input = new(channel, requests);
     private readonly ReplyWriter _reply = new(channel.Outbox.Writer) { Refusals = metrics.Refusals };
     private volatile bool _isStopping;
@@ -53,6 +52,8 @@ internal sealed class RedisConnection(
 
     private bool IsSendDue => channel.Outbox.WrittenBytes > UnsentBytesMax
         || (channel.Outbox.WrittenBytes > 0 && clock.Time.GetElapsedTime(_silentSince) > SendEvery);
+
+    private RespParser Parser => _input.Parser;
 
     private ReadOnlySpan<byte> Received => _input.Received.Span;
 
@@ -195,7 +196,7 @@ internal sealed class RedisConnection(
                 await channel.Threads.MoveToPoolAsync();
                 await session.Login.CheckEarlyPasswordAsync().ConfigureAwait(false);
             }
-            var status = _parser.Read(Received);
+            var status = Parser.Read(Received);
             if (status == ParseStatus.Incomplete)
             {
                 session.IsClosing = Received.Length > StrangerBytesMax && !session.Login.Rights.IsUser;
@@ -213,26 +214,26 @@ internal sealed class RedisConnection(
             {
                 await EndBatchAsync().ConfigureAwait(false);
                 _commands++;
-                _reply.Error("ERR " + _parser.Error);
+                _reply.Error("ERR " + Parser.Error);
                 session.IsClosing = true;
                 break;
             }
-            var command = _parser.Count > 0 ? ParsedCommand() : default;
-            if (_parser.Count > 0 && !hasAwaitedClock && clock.IsUnfitFor(command))
+            var command = Parser.Count > 0 ? ParsedCommand() : default;
+            if (Parser.Count > 0 && !hasAwaitedClock && clock.IsUnfitFor(command))
             {
                 hasAwaitedClock = true; // Otherwise a long pipeline would get no answer for minutes.
                 await channel.Threads.MoveToPoolAsync();
                 await clock.WaitAsync().ConfigureAwait(false);
                 command = ParsedCommand();
             }
-            _input.Received.Consume(_parser.Consumed);
-            if (_parser.Count > 0 && IsHttp(command.Arguments[0]))
+            _input.Received.Consume(Parser.Consumed);
+            if (Parser.Count > 0 && IsHttp(command.Arguments[0]))
             {
                 session.IsClosing = true;
                 break;
             }
-            (_commands, _commandBytes) = (_commands + Math.Sign(_parser.Count), _commandBytes + _parser.Consumed);
-            if (_parser.Count == 0
+            (_commands, _commandBytes) = (_commands + Math.Sign(Parser.Count), _commandBytes + Parser.Consumed);
+            if (Parser.Count == 0
                 || (!session.Login.MustCatchUp && RefusalOf(command) is null && _dispatch.TryAddToBatch(command)))
             {
                 continue;
@@ -254,7 +255,7 @@ internal sealed class RedisConnection(
     private static bool IsHttp(ReadOnlySpan<byte> name) =>
         Ascii.EqualsIgnoreCase(name, "post"u8) || Ascii.EqualsIgnoreCase(name, "host:"u8);
 
-    private Command ParsedCommand() => Command.From(_parser, Received, session.Protocol, clock.Read());
+    private Command ParsedCommand() => Command.From(Parser, Received, session.Protocol, clock.Read());
 
     private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
         ?? (clock.IsUnfitFor(command) ? KnownErrors.UncomparedClock : null)

@@ -40,6 +40,9 @@ internal sealed class RespParser
     /// <summary>The length of the complete command in the input.</summary>
     public int Consumed => _position;
 
+    /// <summary>The length that the input needs for the argument that has arrived in part; otherwise 0.</summary>
+    public int EndOfOpenArgument => _bulkLength == NoCommand ? 0 : _position + _bulkLength + 2;
+
     /// <summary>The error in the input, with the same text as in Redis.</summary>
     public string Error { get; private set; } = "";
 

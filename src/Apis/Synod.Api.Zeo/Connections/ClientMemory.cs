@@ -40,8 +40,8 @@ internal sealed class ClientMemory
         // Short answers and events pass a full budget, so other parts of the node must leave room for them.
         Claim("short_answers", ShortAnswersMemoryParts).Used = () => Math.Max(0, -Answers.FreeBytes);
         Transactions = new(Reserve("transactions", TransactionsMemoryParts), () => Part(TransactionMemoryParts));
-        _mediumMessages = new(Reserve("requests", MessagesMemoryParts));
-        _longMessages = new(Reserve("long_requests", MessagesMemoryParts));
+        _mediumMessages = new(Reserve("requests", MessagesMemoryParts), spill);
+        _longMessages = new(Reserve("long_requests", MessagesMemoryParts), spill);
         CommandsBytesMax = Reserve("commands", CommandsMemoryParts);
 
         MemoryShare Claim(string purpose, int parts) =>
@@ -65,6 +65,10 @@ internal sealed class ClientMemory
     /// <summary>The budget for an incoming message; null if it needs none.</summary>
     public MessageBudget? BudgetFor(int length) =>
         length <= ShortMessageBytesMax ? null : length <= MediumMessageBytesMax ? _mediumMessages : _longMessages;
+
+    /// <summary>The same as a reservation, which has taken nothing yet.</summary>
+    public MessageReservation? ReservationFor(int length) =>
+        BudgetFor(length) is { } budget ? new(budget, length) : null;
 
     /// <summary>Each further store in memory leaves less room above the budgets.</summary>
     private long Part(int parts) => _ledger.MemoryBytes / parts / Math.Max(1, _ledger.Stores);

@@ -1,4 +1,5 @@
 using System.Threading.RateLimiting;
+using Synod.Hosting.Limits;
 
 namespace Synod.Api.Zeo.Connections;
 
@@ -15,12 +16,16 @@ internal sealed class MessageBudget
     private readonly int _permits;
     private readonly ConcurrencyLimiter _limiter;
 
-    public MessageBudget(long bytesMax)
+    public MessageBudget(long bytesMax, SpillFile? spill = null)
     {
+        Demand = new ByteBudget(bytesMax) { Spill = spill };
         _permits = PermitsFor(bytesMax);
         // Each connection waits with at most one entry, so the queue needs no limit of its own.
         _limiter = new(new ConcurrencyLimiterOptions { PermitLimit = _permits, QueueLimit = int.MaxValue });
     }
+
+    /// <summary>Counts each <see cref="MessageReservation"/>, also one that waits, for the rule of spills.</summary>
+    public ByteBudget Demand { get; }
 
     public bool HasWaiters => _limiter.GetStatistics()!.CurrentQueuedCount > 0;
 

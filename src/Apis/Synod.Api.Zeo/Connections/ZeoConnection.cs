@@ -47,8 +47,8 @@ internal sealed class ZeoConnection
     private CommandQueue? _commands;
     private IMapReader? _reader;
 
-    /// <summary>The budget in which the incomplete message has its reservation.</summary>
-    private volatile MessageBudget? _heldBudget;
+    /// <summary>The reservation of the incomplete message.</summary>
+    private volatile MessageReservation? _arriving;
     private long _sentMessages;
     private bool _isGreeted;
     private volatile bool _hasEnded;
@@ -60,7 +60,7 @@ internal sealed class ZeoConnection
         Requests = new OpenRequests(api.Clients.Requests, RequestsMax);
         _channel = new ClientChannel(connection, api.Memory.Answers, api.Troubles, api.Time)
         {
-            HoldsScarceInput = () => _heldBudget is { HasWaiters: true },
+            HoldsScarceInput = () => _arriving is { IsAwaited: true },
         };
         Queries = new QueryQueue(this, _channel.Outbox);
         Searches = new SearchQueue(this, _channel.Outbox, api.Searches, _channel.Ending);
@@ -291,12 +291,13 @@ internal sealed class ZeoConnection
         await _room.WaitAsync(closed).ConfigureAwait(false);
         await _channel.Outbox.WaitForRoomAsync().ConfigureAwait(false);
         // The reservation comes last, so that its holder never waits for a commit lock or for unread answers.
-        var budget = _api.Memory.BudgetFor(length);
-        using var reservation = budget is null ? null : await budget.ReserveAsync(length, closed).ConfigureAwait(false);
-        var message = new byte[length];
-        _heldBudget = budget;
-        var isComplete = await _channel.TryReadAsync(length, message, budget is not null).ConfigureAwait(false);
-        _heldBudget = null;
+        using var reservation = _api.Memory.ReservationFor(length);
+        _arriving = reservation;
+        var message = reservation is null
+            ? new byte[length]
+            : await reservation.ReadAsync(_channel).ConfigureAwait(false);
+        _arriving = null;
+        var isComplete = reservation is not null || await _channel.TryReadAsync(length, message).ConfigureAwait(false);
         if (!isComplete || !await TryHandleAsync(message).ConfigureAwait(false))
         {
             return false;

@@ -1,11 +1,15 @@
 using Synod.Hosting.Channels;
+using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Api.ZeroMq.Messages;
 
 /// <summary>The messages of one client, after its handshake.</summary>
-internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metrics)
+/// <param name="channel">The connection.</param>
+/// <param name="metrics">Counts the sent bytes.</param>
+/// <param name="received">The budget of the parsers.</param>
+internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metrics, ByteBudget received)
 {
     public ClientChannel Channel => channel;
 
@@ -19,9 +23,10 @@ internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metri
     public async Task ReadAllAsync(MessageParser parser, Func<Message, ValueTask> take)
     {
         channel.HoldsScarceInput = () => parser.IsBlockingOthers;
+        var open = new OpenMessage(parser, received);
         for (var hasEnded = false; !hasEnded && !parser.IsFaulty;)
         {
-            var reading = channel.ReadAsync(parser.IsInMessage);
+            var reading = parser.IsInMessage ? channel.ReadAsync(open) : channel.ReadAsync();
             var hasWaited = !reading.IsCompleted;
             var read = await reading.ConfigureAwait(false);
             foreach (var segment in read.Buffer)

@@ -253,7 +253,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
     private async Task<byte[]> ReadExactlyAsync(int count)
     {
         var bytes = new byte[count];
-        return await _channel.TryReadAsync(count, bytes, _isInLongFrame).ConfigureAwait(false)
+        return await _channel.TryReadAsync(count, bytes).ConfigureAwait(false)
             ? bytes
             : throw new EndOfStreamException();
     }
@@ -297,16 +297,17 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
 
     private async Task<byte[]> ReadLongFrameAsync(int bytes)
     {
-        // All waiting connections wake together. Without the second check, each would allocate its frame.
-        while (_api.Requests.IsFull)
-        {
-            await _api.Requests.WaitAsync(_channel.Ending).ConfigureAwait(false);
-        }
-        _memory.Take(bytes);
-        _isInLongFrame = true;
-        var frame = await ReadExactlyAsync(bytes).ConfigureAwait(false);
+        var request = new SizedRequest(bytes, _api.Requests, ReserveAsync, () => _memory.Return(bytes));
+        var frame = await request.ReadAsync(_channel).ConfigureAwait(false);
         _isInLongFrame = false;
         return frame;
+
+        async Task ReserveAsync(CancellationToken cancellation)
+        {
+            await _api.Requests.WaitForTurnAsync(cancellation).ConfigureAwait(false);
+            _memory.Take(bytes);
+            _isInLongFrame = true;
+        }
     }
 
     private async ValueTask<bool> TryDeliverAsync(byte[] frames, bool isAuth)

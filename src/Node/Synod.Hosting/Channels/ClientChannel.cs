@@ -35,6 +35,9 @@ internal sealed class ClientChannel
     /// <summary>Exists while the client owes the rest of a request.</summary>
     private StallTimer? _stall;
 
+    /// <summary>Exists while it owes the rest of a long one.</summary>
+    private volatile RequestSpill? _spill;
+
     /// <summary>What <see cref="TryReadAsync"/> has left of a read. Only its end advances the input.</summary>
     private ReadOnlySequence<byte> _rest;
     private long _waitsSince;
@@ -60,7 +63,7 @@ internal sealed class ClientChannel
 
     public TimeProvider Time => _time;
 
-    /// <summary>For the end of a <see cref="ReadAsync"/>, and for reads that do not wait for the client.</summary>
+    /// <summary>For the end of each read of this class, and for reads that do not wait for the client.</summary>
     public PipeReader Input { get; }
 
     /// <summary>Whether the received bytes of this client hold memory that other clients need.</summary>
@@ -72,10 +75,12 @@ internal sealed class ClientChannel
     /// <summary>Whether further messages are discarded.</summary>
     public bool IsClosed => Volatile.Read(ref _isClosed) != 0;
 
-    /// <summary>How long <see cref="TryReadAsync"/> has waited for the next byte.</summary>
+    /// <summary>How long <see cref="TryReadAsync"/>, or a read in a request, has waited for the next byte.</summary>
     public TimeSpan Silence => Volatile.Read(ref _waitsSince) is not 0 and var since
         ? TimeSpan.FromMilliseconds(Environment.TickCount64 - since)
         : TimeSpan.Zero;
+
+    private bool IsRequestOnDisk => _spill is { IsOnDisk: true };
 
     public static bool IsDisconnect(Exception e) =>
         e is IOException or OperationCanceledException or ObjectDisposedException;
@@ -121,18 +126,29 @@ internal sealed class ClientChannel
         return !isInRequest || (reading.IsCompleted && _stall is null) ? reading : ReadRestAsync(reading);
     }
 
+    /// <summary>The same within a request, whose bytes can wait on the disk during the call.</summary>
+    public ValueTask<ReadResult> ReadAsync(IOpenRequest request)
+    {
+        var reading = ReadAsync(isInRequest: true);
+        if ((reading.IsCompleted && _spill is null) || !RequestSpill.MayTake(request))
+        {
+            return reading;
+        }
+        var spill = _spill ??= new RequestSpill(this, request.Budget);
+        return spill.ReadAsync(request, reading.AsTask());
+    }
+
     /// <summary>Reads an exact number of bytes. Returns false if the input ends before.</summary>
     /// <param name="count">The number.</param>
     /// <param name="into">Receives them; null to discard them.</param>
-    /// <param name="isInRequest">See <see cref="ReadAsync"/>.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> TryReadAsync(long count, byte[]? into, bool isInRequest = false)
+    public async ValueTask<bool> TryReadAsync(long count, byte[]? into)
     {
         for (var filled = 0L; filled < count;)
         {
             if (_rest.IsEmpty)
             {
-                var reading = ReadAsync(isInRequest);
+                var reading = ReadAsync();
                 var hasWaited = !reading.IsCompleted;
                 _waitsSince = hasWaited ? Environment.TickCount64 : 0;
                 _rest = (await reading.ConfigureAwait(false)).Buffer;
@@ -170,10 +186,15 @@ internal sealed class ClientChannel
     {
         _stall?.Dispose();
         _stall = null;
+        _spill = null;
     }
 
     /// <summary>Like <see cref="EndRequest"/>, if the memory stays in use. The client must still not stall.</summary>
-    public void ContinueWithNextRequest() => _stall?.Rule.EndDelay();
+    public void ContinueWithNextRequest()
+    {
+        _stall?.Rule.EndDelay();
+        _spill = null;
+    }
 
     /// <summary>Ends the connection after this time, unless it is called again before.</summary>
     public void SetDeadline(TimeSpan time) => _ending.CancelAfter(time);
@@ -210,10 +231,16 @@ internal sealed class ClientChannel
     private async ValueTask<ReadResult> ReadRestAsync(ValueTask<ReadResult> reading)
     {
         var stall = _stall ??= Watch(
-            new StallRule(HoldsScarceInput) { DelayingMax = DelayingMax },
+            new StallRule(() => IsRequestOnDisk || HoldsScarceInput())
+            {
+                DelayingMax = DelayingMax,
+                IsAlone = () => IsRequestOnDisk,
+            },
             "it does not complete its request, and other clients need the memory");
         stall.IsPaused = false;
+        _waitsSince = reading.IsCompleted ? 0 : Environment.TickCount64;
         var read = await reading.ConfigureAwait(false);
+        _waitsSince = 0;
         stall.IsPaused = true;
         stall.Rule.Moved(read.Buffer.Length);
         return read;

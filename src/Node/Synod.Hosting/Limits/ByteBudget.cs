@@ -45,7 +45,8 @@ internal class ByteBudget
     /// <summary>Whether less than a quarter is free.</summary>
     public bool IsShort => IsShortWithout(0);
 
-    private long ShortAboveBytes => BytesMax / 4 * 3;
+    /// <summary>The most bytes that leave a quarter free.</summary>
+    public long ShortAboveBytes => BytesMax / 4 * 3;
 
     /// <summary>Takes bytes if they are free. Otherwise it takes nothing.</summary>
     public virtual bool TryTake(long bytes)
@@ -123,6 +124,15 @@ internal class ByteBudget
         var room = Interlocked.CompareExchange(ref _room, fresh, null) ?? fresh;
         // Bytes that were returned before the exchange have woken no waiter.
         return IsFull ? room.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
+    }
+
+    /// <summary>Like <see cref="WaitAsync"/>, but it waits again if other callers have been faster.</summary>
+    public async Task WaitForTurnAsync(CancellationToken cancellationToken)
+    {
+        while (IsFull)
+        {
+            await WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Waits for <see cref="IsShort"/>. A limit that falls is noticed only by the next take.</summary>

@@ -13,6 +13,9 @@ internal sealed class SlowClientRule(ByteBudget budget, TimeProvider time)
 
     private TimeSpan _waited;
 
+    /// <summary>Whether the earlier waits suffice, so that the bytes must leave before they grow further.</summary>
+    public bool IsOverdue => _waited >= Patience && budget.IsShort;
+
     /// <summary>Returns false when the task has ended, and true if the bytes must leave before.</summary>
     public async ValueTask<bool> MustSpillAsync(Task client)
     {

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Connections;
+using Synod.Api.Redis.Protocol;
 using Synod.Hosting.Channels;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
@@ -166,11 +167,45 @@ public sealed class ClientInputTests
         Assert.Equal(10_000, input.Received.Span.Length);
     }
 
-    private ClientInput InputOf(PipeReader reader)
+    [Fact]
+    [Checklist("30")]
+    public async Task A_slow_command_waits_on_the_disk_during_each_of_its_values()
+    {
+        const int ValueBytes = 100_000;
+        byte[][] values = [new byte[ValueBytes], new byte[ValueBytes]];
+        Array.ForEach(values, new Random(1).NextBytes);
+        byte[] sent = [.. "*2\r\n$100000\r\n"u8, .. values[0], .. "\r\n$100000\r\n"u8, .. values[1], .. "\r\n"u8];
+        var budget = new ByteBudget(BudgetBytes) { Spill = new SpillFile(Path.GetTempPath(), NullLogger.Instance) };
+        var othersBytes = budget.Take(budget.ShortAboveBytes);
+        var pipe = new Pipe(new(pauseWriterThreshold: 0));
+        var input = InputOf(pipe.Reader, budget);
+        await pipe.Writer.WriteAsync(sent.AsMemory(..(ValueBytes / 2)));
+        Assert.True(input.TryTake(await input.ReadAsync()));
+        foreach (var part in new[] { (ValueBytes / 2)..(ValueBytes + 100), (ValueBytes + 100).. })
+        {
+            Assert.Equal(ParseStatus.Incomplete, input.Parser.Read(input.Received.Span));
+            var reading = input.ReadAsync().AsTask();
+            using var deadline = new CancellationTokenSource(Deadline);
+            while (budget.Bytes > othersBytes)
+            {
+                await Task.Delay(5, deadline.Token);
+            }
+            await pipe.Writer.WriteAsync(sent.AsMemory(part));
+            Assert.True(input.TryTake(await reading.WaitAsync(Deadline)));
+        }
+        Assert.True(input.TryTake(await input.ReadAsync()));
+
+        Assert.Equal(ParseStatus.Complete, input.Parser.Read(input.Received.Span));
+        Assert.Equal(values, values.Select((_, index) => input.Parser.Argument(input.Received.Span, index).ToArray()));
+        input.Release();
+        Assert.Equal((othersBytes, 0), (budget.Bytes, budget.Spill.Bytes));
+    }
+
+    private ClientInput InputOf(PipeReader reader, ByteBudget? budget = null)
     {
         var connection = new DefaultConnectionContext { Transport = new Pipes(reader, PipeWriter.Create(Stream.Null)) };
         var log = new ClientLog("Redis", NullLogger.Instance);
-        return new(new ClientChannel(connection, new(0), log, TimeProvider.System), _budget);
+        return new(new ClientChannel(connection, new(0), log, TimeProvider.System), budget ?? _budget);
     }
 
     private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
