@@ -21,6 +21,7 @@ internal class ChunksTarget : PeerTarget<ObjectStoreNode>
         new Recording(this).Submit(1, 0, 1).Submit(2, 2).Pass(1).ToInput(),
         new Recording(this).Connect(1, false).Submit(2, 3).Connect(1, true).Submit(1, Contents + 3).Pass(6).ToInput(),
         new Recording(this).Connect(3, false).Submit(1, 0).Connect(3, true).Submit(3, Contents).Pass(6).ToInput(),
+        new Recording(this).Submit(2, 0, 2 * Contents).Submit(1, 2 * Contents, (2 * Contents) + 1).Pass(6).ToInput(),
     ];
 
     protected override ObjectStoreNode Create(uint number, int members) => new(number, members);
@@ -38,7 +39,8 @@ internal class ChunksTarget : PeerTarget<ObjectStoreNode>
             }
             await node.Node.Catalog.UpdateBucketAsync(Bucket.Name, static _ => Bucket);
             using var upload = node.Node.NewUpload(Bucket.KeyOf("k"));
-            await upload.AddAsync(content);
+            var isCopy = request / Contents == 2;
+            await (isCopy ? upload.ShareAsync([ChunkId.Of(content)]) : upload.AddAsync(content));
             await upload.CommitAsync(
                 record => record.With(new ObjectVersion("v", Bucket.Created) { Extents = [new(upload.Blob, 3)] }));
             return true;

@@ -134,6 +134,14 @@ internal abstract class PeerTarget<TNode> : FuzzTarget
             return this;
         }
 
+        /// <summary>Member 1 gets a packet in the name of a peer.</summary>
+        public Recording Receive(int member, byte[] packet)
+        {
+            _network.Enqueue((this[member].Self, this[1].Self, packet));
+            Deliver();
+            return this;
+        }
+
         /// <summary>Ends or restores all links of a member.</summary>
         public Recording Connect(int member, bool isUp)
         {

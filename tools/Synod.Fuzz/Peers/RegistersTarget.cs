@@ -1,9 +1,12 @@
 using System.Text;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Protocol;
+using Synod.Contracts.Messages;
 using Synod.Fuzz.Nodes;
 using Synod.Paxos;
 using Synod.Registers;
+using Synod.Registers.Messages;
+using Synod.Registers.Queues;
 using Synod.Registers.Requests;
 
 namespace Synod.Fuzz.Peers;
@@ -12,7 +15,10 @@ namespace Synod.Fuzz.Peers;
 internal sealed class RegistersTarget : PeerTarget<RegistersNode>
 {
     private static readonly string[] Requests =
-        ["set a 1", "incr a", "del a", "set b 2 px 100", "hset c f v", "read a", "read c", "scan ", "members"];
+    [
+        "set a 1", "incr a", "del a", "set b 2 px 100", "hset c f v", "read a", "read c", "scan ", "members",
+        "snapshot a c", "transaction a c",
+    ];
 
     public override string Name => "registers";
 
@@ -26,6 +32,10 @@ internal sealed class RegistersTarget : PeerTarget<RegistersNode>
         new Recording(this).Submit(1, 0, 2).Submit(2, 3).Pass(4, times: 5).ToInput(),
         new Recording(this).Connect(1, false).Submit(2, 0, 4).Connect(1, true).Submit(1, 5, 4).Pass(1).ToInput(),
         new Recording(this).Submit(2, 0, 4).Submit(1, 8).Submit(2, 8).Submit(3, 8).Pass(4, times: 3).ToInput(),
+        new Recording(this).Submit(2, 0, 4, 9).Submit(3, 9).Submit(1, 9, 10).SubmitToAll(10).Pass(1).ToInput(),
+        new Recording(this).Submit(1, 0).Receive(2, MessagesToOwner()).SubmitToAll(1).SubmitToAll(4).ToInput(),
+        ReadBehindWriter(reader: 1, writer: 2),
+        ReadBehindWriter(reader: 2, writer: 1),
     ];
 
     protected override RegistersNode Create(uint number, int members) => new(number, members, new RedisChanges());
@@ -46,10 +56,35 @@ internal sealed class RegistersTarget : PeerTarget<RegistersNode>
         {
             "read" => new Read(words[1]),
             "scan" => new Scan(),
+            "snapshot" => new Computation(words[1..], isReadOnly: true),
+            "transaction" => new Computation(words[1..], isReadOnly: false),
             _ => new Change(words[1], Command.Of(2, 0, words).Bytes),
         });
         return Task.CompletedTask;
     }
+
+    /// <summary>A recording has no delays on its links, so it lacks these messages.</summary>
+    private static byte[] MessagesToOwner()
+    {
+        var writer = new ByteWriter();
+        new RegisterPacketHeader(Configuration.OfMajority(3).Number, Configuration.FirstIncarnation).Write(writer);
+        foreach (var step in new[] { TurnStep.Ask, TurnStep.Call, TurnStep.End })
+        {
+            writer.U8((byte)MessageKind.Turn);
+            writer.U64(0);
+            writer.U8((byte)step);
+            writer.Ballot(Ballot.None);
+            writer.Bytes("a"u8);
+        }
+        writer.U8((byte)MessageKind.Waited);
+        writer.U64(TimeSpan.TicksPerMillisecond);
+        return writer.Span.ToArray();
+    }
+
+    /// <summary>The reports of two members differ, so the reads join the queues of their keys.</summary>
+    private byte[] ReadBehindWriter(int reader, int writer) => new Recording(this)
+        .Connect(reader, false).Submit(writer, 0, 4).Connect(reader, true).Connect(3, false)
+        .Submit(reader, 5, 6).Pass(1, times: 6).ToInput();
 
     private sealed class Change(ReadOnlyMemory<byte> key, byte[] change) : ChangeRequest(key, change)
     {
@@ -65,6 +100,21 @@ internal sealed class RegistersTarget : PeerTarget<RegistersNode>
     private sealed class Read(ReadOnlyMemory<byte> key) : ReadRequest(key)
     {
         public override void Done(in RegisterView state)
+        {
+        }
+
+        public override void Fail(RegisterFailure failure)
+        {
+        }
+    }
+
+    private sealed class Computation(List<ReadOnlyMemory<byte>> keys, bool isReadOnly) : ComputeRequest(keys)
+    {
+        public override bool IsReadOnly => isReadOnly;
+
+        public override IReadOnlyList<ChangeResult>? Compute(IReadOnlyList<RegisterView> states) => null;
+
+        public override void Done()
         {
         }
 
