@@ -24,7 +24,7 @@ internal enum ChunkMessage : byte
     /// </summary>
     Read = 6,
 
-    /// <summary>Like a Keep without content, but the receiver reads nothing. It begins with format 9.</summary>
+    /// <summary>Like a Keep without content, but a sound disk reads nothing. It begins with format 9.</summary>
     Share = 7,
 }
 

@@ -30,7 +30,7 @@ internal interface IChunkDisk
     /// </summary>
     Task<ChunkStatus> KeepAsync(ChunkId id, ReadOnlyMemory<byte> content);
 
-    /// <summary>Makes sure that an existing copy is durable. It need not look for damage.</summary>
+    /// <summary>Makes sure that an existing copy is durable. It may miss damage that no read has found.</summary>
     Task<ChunkStatus> FindAsync(ChunkId id) => KeepAsync(id, default);
 
     /// <summary>Deletes a chunk.</summary>

@@ -125,6 +125,31 @@ public sealed class ChunkPackTests : IDisposable
         Assert.Null(await _disk.ReadAsync(IdOf(chunk)));
     }
 
+    /// <summary>Otherwise a copy of an unreadable object would succeed, and could replace a good one.</summary>
+    [Theory]
+    [InlineData(5000)]
+    [InlineData(ChunkPack.ChunkBytesMax + 1)]
+    [Checklist("11")]
+    public async Task After_a_read_has_found_damage_only_intact_chunks_can_be_shared(int length)
+    {
+        var chunks = NewChunks(3, length);
+        await KeepTogetherAsync(chunks);
+        foreach (var file in _directory.GetFiles("*", SearchOption.AllDirectories))
+        {
+            var stored = await File.ReadAllBytesAsync(file.FullName);
+            foreach (var start in chunks[..2].Select(chunk => stored.AsSpan().IndexOf(chunk)).Where(at => at >= 0))
+            {
+                stored[start] ^= 1;
+            }
+            await File.WriteAllBytesAsync(file.FullName, stored);
+        }
+
+        Assert.Null(await _disk.ReadAsync(IdOf(chunks[0])));
+        Assert.Equal(
+            [ChunkStatus.Missing, ChunkStatus.Missing, ChunkStatus.Done],
+            await Task.WhenAll(chunks.Select(chunk => _disk.FindAsync(IdOf(chunk)))));
+    }
+
     [Fact]
     public async Task A_directory_that_cannot_be_listed_does_not_count_as_empty()
     {

@@ -35,6 +35,9 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     /// <summary>For each directory. A killed process may have renamed without a sync, so it begins false.</summary>
     private readonly bool[] _areNamesDurable = new bool[Directories];
 
+    /// <summary>After one unreadable chunk, the name of a file no longer proves a copy.</summary>
+    private volatile bool _hasShownDamage;
+
     /// <param name="machine">Has the files and the threads.</param>
     /// <param name="root">The directory.</param>
     /// <param name="metadataBytes">See <see cref="ChunkReserve"/>.</param>
@@ -128,7 +131,8 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     public Task<ChunkStatus> FindAsync(ChunkId id) => RunAsync(NumberOf(id), () =>
     {
         SyncNames(NumberOf(id));
-        return Exists(id) ? ChunkStatus.Done : ChunkStatus.Missing;
+        var isFound = _hasShownDamage ? IsIntact(id) : Exists(id);
+        return isFound ? ChunkStatus.Done : ChunkStatus.Missing;
     });
 
     public Task<ChunkStatus> DeleteAsync(ChunkId id)
@@ -263,8 +267,19 @@ internal sealed class ChunkFiles : IChunkDisk, IDisposable
     /// <summary>
     /// An unreadable copy counts as missing, so that a good one can replace it. That one has its own file.
     /// </summary>
-    private ReadOnlyMemory<byte>? Read(ChunkId id) =>
-        ChunkFile.Guarded(_log, () => ReadSingle(id)) ?? ChunkFile.Guarded(_log, () => _packs.Read(id));
+    private ReadOnlyMemory<byte>? Read(ChunkId id)
+    {
+        if (!ChunkFile.Guarded(_log, () => Exists(id)))
+        {
+            return null;
+        }
+        var content = ChunkFile.Guarded(_log, () => ReadSingle(id)) ?? ChunkFile.Guarded(_log, () => _packs.Read(id));
+        if (content is null)
+        {
+            _hasShownDamage = true;
+        }
+        return content;
+    }
 
     private ReadOnlyMemory<byte>? ReadSingle(ChunkId id)
     {
