@@ -1,4 +1,5 @@
 using Synod.Api.S3.Protocol;
+using Synod.Contracts.Memory;
 using Synod.Hosting.Limits;
 
 namespace Synod.Api.S3.Transfers;
@@ -58,6 +59,7 @@ internal sealed class CallBuffers(TransferMemory memory, TimeProvider time) : ID
         }
         memory.Answers.Take(counted);
         var buffer = Add(memory.Answers, counted);
+        LentMemory.Hold(bytes); // An inline content can lie in a peer's frame, which the registers still use.
         buffer.BeginWith(Task.FromResult(bytes));
         return buffer;
     }
