@@ -53,7 +53,8 @@ prepare() {
   fi
   rm -rf "$place/afl"
   while read -r assembly; do
-    "$sharpfuzz" "$place/bin/$assembly.dll"
+    # The tool is built for an older .NET.
+    DOTNET_ROLL_FORWARD=Major "$sharpfuzz" "$place/bin/$assembly.dll"
   done <"$place/assemblies"
 }
 
