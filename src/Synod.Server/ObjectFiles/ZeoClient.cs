@@ -82,7 +82,7 @@ internal sealed class ZeoClient : IDisposable
             _socket.Dispose();
             if (e is SocketException or OperationCanceledException or IOException or AuthenticationException)
             {
-                throw new TransferInterruptedException(e.Message);
+                throw new TransferInterruptedException(e.GetBaseException().Message);
             }
             throw;
         }

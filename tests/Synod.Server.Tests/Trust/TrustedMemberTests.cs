@@ -20,7 +20,7 @@ public sealed class TrustedMemberTests
         await cluster.OfflineAsync("revoke n0");
 
         var refusal = await Assert.ThrowsAsync<AuthenticationException>(ConnectAsync);
-        Assert.Contains("revoked", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("revoked", refusal.GetBaseException().Message, StringComparison.Ordinal);
         Assert.Matches("^1 .*revoked in", await RunAsync(cluster, "put", "key", "value"));
         await File.WriteAllTextAsync($"{cluster.Certs}/ca.crl", "-----BEGIN X509 CRL-----");
         await Assert.ThrowsAsync<AuthenticationException>(ConnectAsync);

@@ -70,7 +70,7 @@ internal sealed record TcpServer(string Host, int Port) : IServer
         catch (AuthenticationException e)
         {
             await secured.DisposeAsync().ConfigureAwait(false);
-            throw new IOException(e.Message, e);
+            throw new IOException(e.GetBaseException().Message, e);
         }
     }
 
