@@ -97,6 +97,7 @@ long_lives() {
   run_world lives 1 --seeds 32
   run_world deadlines 1 --seeds 48
   run_world lost-values 1 --seeds 48
+  run_world remedies 1 --seeds 96
   run_world three-copies 1 --seeds 48
   wait
 }

@@ -41,6 +41,29 @@ public sealed class PartitionTests(ITestOutputHelper output)
         await CrashTests.JudgeOnEveryNodeAsync(cluster, history);
     }
 
+    [Fact]
+    [Trait("Category", "Root")]
+    public async Task Check_and_drain_take_the_view_of_the_majority_although_the_first_endpoint_is_cut_off()
+    {
+        await using var network = await TestNetwork.CreateAsync(3);
+        await using var cluster = await TestCluster.StartAsync(output, network.Places, static _ => Task.CompletedTask);
+        await Task.WhenAll(cluster.Nodes.Select(cluster.WaitUntilReadyAsync));
+        await network.CutAsync(1);
+        await cluster.PutEventuallyAsync("meanwhile", "x", [.. cluster.Nodes.Skip(1)]);
+
+        foreach (var endpoints in new[] { cluster.Endpoints, cluster.Nodes[0].ClientUrl })
+        {
+            var text = "";
+            await TestCluster.WaitAsync("n1 is named", async () =>
+                (text = await RunAsync(endpoints, "check")).Contains("n1: it runs, but", StringComparison.Ordinal));
+            Assert.DoesNotMatch("down|replace", text);
+        }
+        Assert.Contains("n2 must not stop", await RunAsync(cluster.Endpoints, "member", "drain", "n2"));
+
+        static async Task<string> RunAsync(string endpoints, params string[] words) => (await RunningCommand.RunAsync(
+            await SynodExecutable.PathAsync(), [.. words, "--endpoints", endpoints])).Everything;
+    }
+
     [Theory]
     [Trait("Category", "Root")]
     [InlineData(true)]

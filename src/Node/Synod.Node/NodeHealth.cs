@@ -36,7 +36,13 @@ internal sealed class NodeHealth
         _stores = stores;
         _keys = context.Keys.Node;
         _proofs = proofs;
+        Silent = new SilentVoters(context);
     }
+
+    public SilentVoters Silent { get; }
+
+    /// <summary>The name of this member in weaknesses and findings.</summary>
+    public string Name => _keys.Membership.List?.Find(_keys.Status.Self)?.ToString() ?? _context.Settings.Name;
 
     /// <summary>
     /// The present state. It causes no probe, so it allows a failure only after a recent question, such as
@@ -101,7 +107,7 @@ internal sealed class NodeHealth
             var reported = StrengthRules.Weaknesses(
                 list.Members, _context.Settings.Discovery?.Autopilot.Voters ?? 0,
                 own.ConvertAll(static report => report.Store), Reports, _keys.Membership.DelaysChanges?.Text);
-            return
+            List<Weakness> found =
             [
                 .. reported,
                 .. _proofs.Current is { } verdict ? MissingProofs.Explain(verdict, list, reported) : [],
@@ -110,6 +116,7 @@ internal sealed class NodeHealth
                    where _proofs.StandingOf(member.Id).IsDrained
                    select StrengthRules.OfDrained(member, own.ConvertAll(static report => report.Store)),
             ];
+            return SilenceRules.Explain(found, list.Members, Name, voter => Silent.IsHeardByPeer(voter.Id));
 
             IReadOnlyList<CopyReport>? Reports(MemberEntry member) =>
                 member.Id == _keys.Status.Self ? own : ReportsOf(member.Id);

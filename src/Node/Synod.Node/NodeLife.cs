@@ -36,6 +36,7 @@ internal sealed class NodeLife : IAsyncDisposable
         Checkup = new NodeCheckup(context, stores.Stalls, Health, TimeOfDay);
         context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
         {
+            Health.Silent.Look();
             Proofs.RenewIfSlow();
             context.Links.Proofs.SendStanding();
             Checkup.LogClocks();

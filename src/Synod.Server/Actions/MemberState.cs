@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Synod.Node.Strength;
 
 namespace Synod.Server.Actions;
 
@@ -45,9 +46,13 @@ internal sealed record MemberState(string Phase, string Problem, int FailuresTol
     public bool HasFullDisk => Weaknesses is { ValueKind: JsonValueKind.Array } all
         && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals("disk_full"));
 
+    public bool IsCutOff => Weaknesses is { ValueKind: JsonValueKind.Array } all
+        && all.EnumerateArray().Any(static each => each.GetProperty("cause").ValueEquals(SilenceRules.CutOff));
+
     /// <summary>The cause of a member that runs, but is below full strength; otherwise null.</summary>
     public string? CauseOf(string member) =>
-        WeaknessesOf(member).Select(static each => each.Cause).FirstOrDefault(static cause => cause != "down");
+        WeaknessesOf(member).Select(static each => each.Cause)
+            .FirstOrDefault(static cause => cause is not (SilenceRules.Down or SilenceRules.NoLink));
 
     /// <summary>The weaknesses of one member.</summary>
     public List<(string? Cause, string? Text)> WeaknessesOf(string member) =>

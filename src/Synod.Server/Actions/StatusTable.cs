@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Synod.Client.Etcd;
 using Synod.Hosting.Cluster;
+using Synod.Node.Strength;
 using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
 
@@ -220,7 +221,7 @@ internal sealed class StatusTable(
         {
             yield return $"The settings of {string.Join(", ", founders.Select(static row => row.Name))} could found a "
                 + "second cluster after the loss of a disk. Restart each without --initial-cluster-state new, or "
-                + "without Init in an application.";
+                + "without Init in an application." + StrengthRules.DrainFirst;
         }
         if (rows.Where(static row => row.State is { LeaderPriority: > 0 }).ToList() is [_, ..] preferred)
         {
@@ -251,11 +252,13 @@ internal sealed class StatusTable(
     }
 
     private static MemberState? LeaderOf(Row[] rows) =>
-        Array.Find(rows, static row => row.Status is { } status && RoleOf(status) == "leader")?.State;
+        rows.Where(static row => row.Status is { } status && RoleOf(status) == "leader")
+            .Select(static row => row.State).MinBy(static state => state?.IsCutOff != false);
 
-    /// <summary>The leader comes first, because a member that is cut off knows less.</summary>
+    /// <summary>The leader comes first. A member that is cut off comes last, because it knows least.</summary>
     private static IEnumerable<MemberState> StatesOf(Row[] rows) =>
-        rows.Select(static row => row.State).Prepend(LeaderOf(rows)).OfType<MemberState>();
+        rows.Select(static row => row.State).Prepend(LeaderOf(rows)).OfType<MemberState>()
+            .OrderBy(static state => state.IsCutOff);
 
     private static MemberState? JudgeOf(Row[] rows) =>
         StatesOf(rows).FirstOrDefault(static state => state.Weaknesses is not null);

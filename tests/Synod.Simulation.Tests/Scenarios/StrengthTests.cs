@@ -184,7 +184,7 @@ public sealed class StrengthTests
             Assert.Contains("delete the file birth", asked.Weaknesses[0].Remedy);
 
             moved.Stop();
-            await tools.UntilAsync(static () => "still a copy", () => asked.Weaknesses[0].Cause == "down");
+            await tools.UntilAsync(static () => "still a copy", () => asked.Weaknesses[0].Cause == "cut_off");
         });
 
     [Theory]

@@ -30,6 +30,7 @@ internal static class WorldKinds
         AccessWorlds.Founding,
         SlownessWorlds.Slowness,
         PartialFaultWorlds.PartialFaults,
+        RemedyWorlds.Remedies,
         OutageWorlds.Deadlines,
         OutageWorlds.LostValues,
         LifeWorlds.Lives,

@@ -37,6 +37,5 @@ internal sealed class CheckPage(NodeLife life, ClientContext clients, PageBuilde
         }
     }
 
-    private byte[] Build() =>
-        JsonSerializer.SerializeToUtf8Bytes(new CheckAnswer(life.Checkup.Findings), StateJson.Default.CheckAnswer);
+    private byte[] Build() => JsonSerializer.SerializeToUtf8Bytes(life.Checkup.View, StateJson.Default.CheckView);
 }

@@ -93,10 +93,8 @@ internal sealed class StatePage(NodeHealth health, NodeCheckup checkup, PageBuil
     }
 }
 
-internal sealed record CheckAnswer(IReadOnlyList<Finding> Findings);
-
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ContentReport))]
 [JsonSerializable(typeof(BackupAge))]
-[JsonSerializable(typeof(CheckAnswer))]
+[JsonSerializable(typeof(CheckView))]
 internal sealed partial class StateJson : JsonSerializerContext;

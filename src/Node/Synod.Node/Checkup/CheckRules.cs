@@ -1,4 +1,6 @@
+using Synod.Node.Strength;
 using static System.FormattableString;
+using static Synod.Node.Strength.StrengthRules;
 
 namespace Synod.Node.Checkup;
 
@@ -63,21 +65,26 @@ internal static class CheckRules
                 yield return new(
                     "disk_slow", member.Name,
                     Invariant($"its disk is slow: a write of a journal takes {time.TotalMilliseconds:f0} ms or more"),
-                    "Move the data directory to a faster disk, or move other programs away from it.");
+                    "Move the data directory to a faster disk, or move other programs away from it." + DrainFirst);
             }
         }
     }
 
-    /// <summary>A silent learner weakens no store, so it gets a finding of its own.</summary>
+    /// <summary>
+    /// A silent learner weakens no store, so it gets a finding of its own. A member that is cut off cannot judge that.
+    /// </summary>
     private static IEnumerable<Finding> OfWeaknesses(ClusterFacts cluster) =>
     [
         .. from weakness in cluster.Weaknesses
-           let stores = weakness.Cause == "down" ? "" : $"{string.Join(", ", weakness.Stores)}: "
+           let stores = weakness.Cause is SilenceRules.Down or SilenceRules.CutOff
+               ? ""
+               : $"{string.Join(", ", weakness.Stores)}: "
            select new Finding(weakness.Cause, weakness.Member, stores + weakness.Problem, weakness.Remedy),
         .. from member in cluster.Members
            where member.IsSilent && cluster.Weaknesses.All(weakness => weakness.Member != member.Name)
+           where cluster.Weaknesses.All(static weakness => weakness.Cause != SilenceRules.CutOff)
            select new Finding(
-               "down", member.Name, "the member does not answer",
+               SilenceRules.Down, member.Name, "the member does not answer",
                "Start or restart it, and check its log and the network. If it is lost, run synod member remove."),
     ];
 
@@ -100,7 +107,8 @@ internal static class CheckRules
         where keys.Length > 0
         select new Finding(
             "value_lost", member.Name, $"no member has sent it a sound value for these keys: {keys}",
-            "Start all members. If the finding stays, write each key again or delete it, and replace the disk.");
+            "Start all members. If the finding stays, write each key again or delete it, and replace the disk."
+            + DrainFirst);
 
     /// <summary>Such a member still stores and votes, so it is ready and weakens no store.</summary>
     private static IEnumerable<Finding> OfStates(List<CheckedMember> reported) =>
@@ -147,7 +155,7 @@ internal static class CheckRules
         {
             yield return new(
                 "disk_damaged", member, Invariant($"damaged files found since its start: {facts.DamagedFiles}"),
-                "Replace its disk.");
+                "Replace its disk." + DrainFirst);
         }
         foreach (var finding in facts.Limits.Select(use => LimitRules.Judge(member, use)).OfType<Finding>())
         {
@@ -161,14 +169,16 @@ internal static class CheckRules
         {
             yield return new(
                 "founding", member, "its flags could found a second cluster after the loss of its disk",
-                "Restart the member without --initial-cluster-state new, or without Init in an application.");
+                "Restart the member without --initial-cluster-state new, or without Init in an application."
+                + DrainFirst);
         }
         if (facts.PlainUrls.Count > 0)
         {
             yield return new(
                 "no_tls", member, $"it listens without TLS on {string.Join(", ", facts.PlainUrls)}",
                 "A port for members is open because of --insecure, so restart without that. A port for clients needs "
-                + "a URL such as https: or rediss:, with --cert-file or --certs; see docs/operate/security.md.");
+                + "a URL such as https: or rediss:, with --cert-file or --certs; see docs/operate/security.md."
+                + DrainFirst);
         }
     }
 
@@ -190,13 +200,13 @@ internal static class CheckRules
         [
             new Finding(
                 "versions", "", $"the members run different versions: {string.Join("; ", versions)}",
-                "Finish the upgrade, or roll it back."),
+                "Finish the upgrade, or roll it back." + DrainFirst),
         ];
     }
 
     /// <summary>Another release has other settings, so the usual remedy could name one that the member lacks.</summary>
     private static Finding AfterUpgrade(Finding finding) =>
-        finding with { Remedy = "Finish the upgrade, and check again." };
+        finding with { Remedy = "Finish the upgrade, and check again." + DrainFirst };
 
     /// <summary>Otherwise a short list would pass for a good result.</summary>
     private static IEnumerable<Finding> OfMissingFacts(IReadOnlyList<CheckedMember> members) =>

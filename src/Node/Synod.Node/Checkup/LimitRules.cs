@@ -1,4 +1,5 @@
 using static System.FormattableString;
+using static Synod.Node.Strength.StrengthRules;
 
 namespace Synod.Node.Checkup;
 
@@ -22,18 +23,20 @@ internal static class LimitRules
             LimitKind.Quota => Bytes(
                 "quota", "the quota of the keys",
                 "Delete keys, compact their history, or raise --quota-backend-bytes. An application sets "
-                + "StoreBytesMax."),
+                + "StoreBytesMax." + DrainFirst),
             LimitKind.Disk => Bytes("disk_space", "the disk of its data directory", "Free or add space."),
             LimitKind.Inodes => Count(
-                "disk_space", "the inodes of its disk", "Delete other files, or move to a larger file system."),
+                "disk_space", "the inodes of its disk",
+                "Delete other files, or move to a larger file system." + DrainFirst),
             LimitKind.StoreMemory => Bytes(
-                "memory", $"the memory for the store {use.Store}", "Delete data, or give every member more memory."),
-            LimitKind.Heap => Bytes("memory", "the heap of its process", "Give the process more memory."),
+                "memory", $"the memory for the store {use.Store}",
+                "Delete data, or give every member more memory." + DrainFirst),
+            LimitKind.Heap => Bytes("memory", "the heap of its process", "Give the process more memory." + DrainFirst),
             LimitKind.Connections => Count(
                 "connections", "its limit of client connections",
-                "Find the client with many connections, or raise the limit of open files and the memory."),
+                "Find the client with many connections, or raise the limit of open files and the memory." + DrainFirst),
             LimitKind.OpenFiles => Count(
-                "open_files", "its limit of open files", "Raise that limit, for example with LimitNOFILE."),
+                "open_files", "its limit of open files", "Raise that limit, for example with LimitNOFILE." + DrainFirst),
             _ => null,
         };
 

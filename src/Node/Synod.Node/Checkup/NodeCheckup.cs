@@ -42,6 +42,10 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
             ],
         });
 
+    public CheckView View => new(
+        health.Name, Findings,
+        [.. _keys.Members.Where(member => member.Id != _keys.Status.Self).SelectMany(static each => each.ClientUrls)]);
+
     /// <inheritdoc cref="CheckRules.Warnings"/>
     public IEnumerable<Finding> Warnings => CheckRules.Warnings(Members(OwnFacts()));
 
@@ -67,7 +71,7 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         StateProblem = StateProblem() ?? "",
         WriteTime = stalls.WriteTime,
         DamagedFiles = context.Journals.DamageFound,
-        Unheard = [.. context.Board.List?.Voters.Voters.Where(voter => !context.Hears(voter)) ?? []],
+        Unheard = [.. health.Silent.Now],
     };
 
     /// <summary>Logs each clock that has become wrong, or right again. One thread at a time may call it.</summary>

@@ -19,7 +19,7 @@ internal static class MissingProofs
     {
         var stores = verdict.Stores.Select(static store => store.Text).ToList();
         var running = list.Members.Where(member => StrengthRules.ShouldVote(member) && verdict.Of(member.Id) is not null
-            && !reported.Any(each => each.Member == member.ToString() && each.Cause == "down")).ToList();
+            && !reported.Any(each => each.Member == member.ToString() && each.Cause == SilenceRules.Down)).ToList();
         // A member whose disk hangs stops reading its links, so they say nothing about the network.
         var compared = running.FindAll(member => verdict.Of(member.Id)!.Copies is [_, ..] copies
             && copies.All(static copy => copy.Missing != ProofStep.Journal));
@@ -91,9 +91,7 @@ internal static class MissingProofs
                 "link_blocked", $"heartbeats pass, but a message of 16 KiB {way} {peer} has not arrived in two seconds",
                 "Check the MTU between these members, for example with ping -M do -s 1472, and the speed and the "
                 + "firewalls of that line."),
-            _ => (
-                "no_link", $"it has no connection to {peer}, although both run",
-                "Check the network and the certificates between these two members. Their logs have the reason."),
+            _ => (SilenceRules.NoLink, $"it has no connection to {peer}, although both run", SilenceRules.CheckLink),
         };
 
     private static IEnumerable<Weakness> OfSteps(

@@ -21,7 +21,7 @@ internal sealed class ReportLinks(Machine machine, IPeers links, ProofLinks proo
     private static readonly TimeSpan RoundEvery = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A report is repeated while it holds. The packet that ends it can be lost.</summary>
-    private static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan HoldsFor = TimeSpan.FromSeconds(5);
 
     /// <param name="Last">Its last report; null before the first one.</param>
     /// <param name="TakenAt">When that arrived.</param>

@@ -11,8 +11,14 @@ internal static class StrengthRules
     public const string Wait =
         "Wait, and stop no other member meanwhile. If it makes no progress, remove the other causes.";
 
+    /// <summary>
+    /// Ends each remedy that can stop a running member. The drain decides when the operator acts, which can be long
+    /// after the check.
+    /// </summary>
+    public const string DrainFirst = " Before you stop a member, run synod member drain.";
+
     public const string CheckDisk =
-        "Check the disk and the mount of this member. If the disk does not recover, replace it.";
+        "Check the disk and the mount of this member. If the disk does not recover, replace it." + DrainFirst;
 
     private const string RemedyWithoutLeader =
         "It needs a leader first. If a majority has new disks, none comes: run synod recover on a member that has kept "
@@ -42,9 +48,7 @@ internal static class StrengthRules
         if (counted.Count < votersWanted)
         {
             var problem = string.Create(CultureInfo.InvariantCulture, $"only {counted.Count} of {votersWanted} voters");
-            found.Add(new Weakness(
-                stores, "", "few_voters", problem,
-                "Start another instance, or lower --voters. An application sets Voters."));
+            found.Add(new Weakness(stores, "", "few_voters", problem, "Start another instance."));
         }
         if (delaysChanges is not null && stores.Contains(delaysChanges))
         {
@@ -72,7 +76,7 @@ internal static class StrengthRules
 
     public static Weakness OfDrained(MemberEntry member, IReadOnlyList<string> stores) => new(
         stores, member.ToString(), "drained", "the member is drained, so it can stop at any moment",
-        "Restart it, or run synod member drain with --undo.");
+        "Restart it, or run synod member drain with --undo." + DrainFirst);
 
     private static bool HasNoLeader(string store, IEnumerable<CopyReport> reports)
     {
@@ -88,7 +92,7 @@ internal static class StrengthRules
             return
             [
                 new Weakness(
-                    stores, member.ToString(), "down",
+                    stores, member.ToString(), SilenceRules.Down,
                     member.Incarnation == 0 ? "the new member has not started" : "the member does not answer",
                     $"Start or restart it, and check its log and the network. If it is lost, {ifLost}."),
             ];
@@ -126,10 +130,11 @@ internal static class StrengthRules
                 "Free or add space on the disk of this member. It then catches up by itself."),
             { Condition: StoreCondition.Stopped } => (
                 "stopped", ProblemOr("stopped"),
-                "Remove the cause that its log shows. Restart this member unless the store then opens by itself."),
+                "Remove the cause that its log shows. Restart this member unless the store then opens by itself."
+                + DrainFirst),
             { Condition: StoreCondition.Absent } => (
                 "absent", ProblemOr("does not run"),
-                "Start this member with a program that has the store. Its log says why it does not run."),
+                "Start this member with a program that has the store. Its log says why it does not run." + DrainFirst),
             { Stalled: StalledPart.Disk } => ("disk_stalled", ProblemOr("the disk hangs"), CheckDisk),
             { Stalled: StalledPart.Apply } => (
                 "apply_stalled", ProblemOr("the apply thread is blocked"),

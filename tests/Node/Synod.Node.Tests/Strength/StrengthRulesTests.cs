@@ -45,8 +45,7 @@ public sealed class StrengthRulesTests
 
     [Fact]
     public void A_cluster_with_too_few_voters_says_so() => Assert.Equal(
-        "keys, registers, s3: only 1 of 3 voters. Start another instance, or lower --voters. "
-        + "An application sets Voters.",
+        "keys, registers, s3: only 1 of 3 voters. Start another instance.",
         Assert.Single(Of(MemberRole.Voter, [], votersWanted: 3)).Text);
 
     [Fact]

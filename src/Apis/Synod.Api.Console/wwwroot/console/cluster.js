@@ -14,7 +14,8 @@ export const ballotOf = group => group.leader ? `${group.round}.${group.leader}`
 
 // A member that is being filled, or that waits with a copied directory, runs without heartbeats.
 const isStarting = (member, { weaknesses }) =>
-  !member.isConnected && weaknesses?.some(each => each.member === member.name && each.cause !== 'down');
+  !member.isConnected && weaknesses?.some(
+    each => each.member === member.name && each.cause !== 'down' && each.cause !== 'no_link');
 
 export function roleOf(member, report) {
   if (!cluster.isOnline) return member.name === report.name ? 'unreachable' : 'unknown';
