@@ -136,9 +136,7 @@ internal sealed record ClusterPlan(
                 static name => $"{name} is chosen by synod setup, and cannot be set"),
             .. Shared.Keys.Where(static name => ServeSettings.All.Find(name) is null).Select(
                 static name => $"{name} is not a setting; see synod serve --help"),
-            .. from path in Installation.WrittenPaths(Shared)
-               where path is not ['/', _, ..] || path.AsSpan().ContainsAny(" \"'\\%")
-               select $"{path}: the service needs a full path without spaces, quotes, \\ and %",
+            .. ServicePaths.MistakesIn(Shared),
         ];
         if (Members.Count == 0 || Members.DistinctBy(each => each.Name.ToUpperInvariant()).Count() < Members.Count)
         {

@@ -122,13 +122,9 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
         return reader.ReadToEnd().ReplaceLineEndings("\n");
     }
 
-    /// <summary>The directories in which the service writes. Its unit makes all others read-only.</summary>
-    public static IEnumerable<string> WrittenPaths(IReadOnlyDictionary<string, string> settings) =>
-        new[] { ServeSettings.DataDirectory, BackupSettings.Folder }.Select(settings.GetValueOrDefault).OfType<string>();
-
-    /// <summary>With the dash, a folder that is not mounted does not prevent the start.</summary>
+    /// <summary>It leaves out the backups, because their mount can hang. See <see cref="ServicePaths"/>.</summary>
     public static string PathsOf(IReadOnlyDictionary<string, string> settings) =>
-        "[Service]\n" + string.Concat(WrittenPaths(settings).Select(static path => $"ReadWritePaths=-{path}\n"));
+        $"[Service]\nReadWritePaths=-{settings[ServeSettings.DataDirectory]}\n";
 
     public bool HasFile(string path, string? digest) => Digests.Contains($"{digest}  {path}");
 

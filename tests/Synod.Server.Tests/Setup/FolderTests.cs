@@ -19,7 +19,7 @@ public sealed class FolderTests : CommandTest
         var settings = SettingsOf("prod", "n3");
         Assert.Equal(("existing", "true"), (settings["initial-cluster-state"], settings["require-auth"]));
         Assert.DoesNotContain(new Installation("n3", settings).Commands(), words => words.Contains("init"));
-        Assert.Matches($"ReadWritePaths=-{settings["backup-dir"]}\n", Read("prod/members/n3/paths.conf"));
+        Assert.DoesNotContain(settings["backup-dir"], Read("prod/members/n3/paths.conf"), StringComparison.Ordinal);
         await FailAsync(New, "is not empty");
     }
 
@@ -37,6 +37,11 @@ public sealed class FolderTests : CommandTest
     [InlineData("n1=127.0.0.1 --set log-levl=warn", "is not a setting")]
     [InlineData("n1=127.0.0.1 --set log-level=loud", "is none of")]
     [InlineData("n1=127.0.0.1 --set data-dir=data", "a full path")]
+    [InlineData("n1=127.0.0.1 --set data-dir=/run/synod/data", "below /run")]
+    [InlineData("n1=127.0.0.1 --set backup-dir=/var//tmp/backups", "below /var/tmp")]
+    [InlineData("n1=127.0.0.1 --set backup-dir=/srv/../tmp", "a full path")]
+    [InlineData("n1=127.0.0.1 --set backup-dir=/home/backups", "below /home")]
+    [InlineData("n1=127.0.0.1 --set backup-dir=/usr/local/backups", "below /usr")]
     public async Task A_mistake_writes_nothing(string words, string reason)
     {
         await FailAsync($"setup new ~/prod {words}", reason);
