@@ -185,6 +185,8 @@
     - href: decisions/0142-a-deployment-founds-only-once.md
     - href: decisions/0143-a-folder-must-descend-from-the-installed-one.md
     - href: decisions/0144-the-old-authority-signs-the-new-one.md
+    - href: decisions/0145-the-check-takes-the-view-of-the-majority.md
+    - href: decisions/0146-old-backups-make-room.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

@@ -18,6 +18,7 @@ internal static class UserPath
         {
             path = Path.Join(home, path.AsSpan(Math.Min(path.Length, 2)));
         }
-        return Path.Exists(text) ? text : path;
+        // The disk is asked only if that matters, because the path can lead to a mount that hangs.
+        return path == text || Path.Exists(text) ? text : path;
     }
 }

@@ -150,7 +150,8 @@ internal static class BackupCommands
             using var pipe = BackupPipe.OpenOutput();
             return await download.RunAsync(pipe, cancellation).ConfigureAwait(false);
         }
-        return await SavedFile.WriteAsync(path, force, DirectorySync.Run, file => download.RunAsync(file, cancellation))
+        return await SavedFile.WriteAsync(
+            path, force, DirectorySync.RunIfSupported, file => download.RunAsync(file, cancellation))
             .ConfigureAwait(false);
     }
 

@@ -129,7 +129,7 @@ internal static class ObjectsCommand
                 FileSync.Run(stream);
             }
             HeldFiles.Move(unfinished, path, overwrite: false);
-            DirectorySync.Run(Path.GetDirectoryName(Path.GetFullPath(path))!);
+            DirectorySync.RunIfSupported(Path.GetDirectoryName(Path.GetFullPath(path))!);
             Report(parsed, $"exported {copy.Summary}", export.MissingBlobs);
             return SynodCommandLine.ExitCodeDone;
         }, cancellation));

@@ -155,7 +155,7 @@ internal static class RegisterCommand
             async (parsed, client) =>
             {
                 var count = await SavedFile.WriteAsync(
-                    parsed.GetRequiredValue(file), parsed.GetValue(force), DirectorySync.Run,
+                    parsed.GetRequiredValue(file), parsed.GetValue(force), DirectorySync.RunIfSupported,
                     into => RegisterFile.ExportAsync(
                         client, parsed.GetValue(prefix) ?? "", into, parsed.InvocationConfiguration.Error))
                     .ConfigureAwait(false);

@@ -56,7 +56,7 @@ internal static class SnapshotCommand
         var credentials = new CredentialOptions(command);
         command.SetAction((parsed, cancellation) => SnapshotSaving.RunAsync(
             parsed.GetRequiredValue(endpoints), TimeSpan.FromSeconds(30), parsed.GetRequiredValue(file),
-            parsed.GetValue(force), parsed.GetValue(withoutMajority), DirectorySync.Run,
+            parsed.GetValue(force), parsed.GetValue(withoutMajority), DirectorySync.RunIfSupported,
             parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error, credentials.Read(parsed),
             cancellation));
         return command;

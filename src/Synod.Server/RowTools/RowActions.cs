@@ -91,7 +91,8 @@ internal sealed class RowActions(RowClient client, TextWriter output, TextWriter
         {
             throw new UserErrorException(["the export would replace the backup; name another file"]);
         }
-        var count = await SavedFile.WriteAsync(path, force, DirectorySync.Run, WriteAsync).ConfigureAwait(false);
+        var count = await SavedFile.WriteAsync(path, force, DirectorySync.RunIfSupported, WriteAsync)
+            .ConfigureAwait(false);
         await output.WriteLineAsync($"Exported {count} {(count == 1 ? "row" : "rows")} to {path}.")
             .ConfigureAwait(false);
         return ExitCode.Ok;

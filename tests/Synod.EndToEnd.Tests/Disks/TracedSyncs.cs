@@ -70,6 +70,10 @@ internal sealed class TracedSyncs : IAsyncDisposable
             .Select(directory => $"--trace-path={directory}/unfinished"),
     ]);
 
+    /// <summary>From now on a directory cannot be synced, as on some shares.</summary>
+    public static Task<TracedSyncs> RefuseDirectoryAsync(NodeUnderTest node, string directory) =>
+        AttachAsync(["-f", "-e", "inject=fsync:error=EINVAL", "-p", $"{node.ProcessId}", $"--trace-path={directory}"]);
+
     private static Task<TracedSyncs> AttachAsync(NodeUnderTest node, string fault) =>
         AttachAsync(["-e", "trace=fdatasync", "-e", $"inject=fdatasync:{fault}", "-p", $"{ThreadOf(node.ProcessId)}"]);
 

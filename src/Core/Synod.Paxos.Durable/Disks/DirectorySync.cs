@@ -29,6 +29,23 @@ internal static partial class DirectorySync
         }
     }
 
+    /// <summary>
+    /// Like <see cref="Run"/>, for the folder of a saved file. Some shares cannot sync a directory, because their server
+    /// stores each name at once. A data directory must not use this.
+    /// </summary>
+    /// <exception cref="IOException">The sync failed for another reason.</exception>
+    public static void RunIfSupported(string path)
+    {
+        try
+        {
+            Run(path);
+        }
+        catch (IOException e) when (DiskErrors.IsUnsupported(e))
+        {
+            // The file itself is synced, and nothing more can be done for its name.
+        }
+    }
+
     /// <summary>.NET refuses to open a directory as a file.</summary>
     private static SafeFileHandle Open(string path)
     {

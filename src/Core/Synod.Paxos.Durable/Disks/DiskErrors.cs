@@ -4,6 +4,11 @@ namespace Synod.Storage.Disks;
 internal static class DiskErrors
 {
     private const int UnixNoSuchFile = 2;
+    private const int UnixInvalidArgument = 22;
+    private const int LinuxNotSupported = 95;
+    private const int MacNotSupported = 45;
+    private const int WindowsInvalidFunction = unchecked((int)0x80070001);
+    private const int WindowsNotSupported = unchecked((int)0x80070032);
     private const int UnixFileTableFull = 23;
     private const int UnixTooManyOpenFiles = 24;
     private const int LinuxNoSpace = 28;
@@ -22,6 +27,11 @@ internal static class DiskErrors
     internal static bool IsOutOfSpace(Exception e) => OperatingSystem.IsWindows()
         ? e.HResult is WindowsDiskFull or WindowsHandleDiskFull
         : e.HResult is LinuxNoSpace || e.HResult == (OperatingSystem.IsMacOS() ? MacOverQuota : LinuxOverQuota);
+
+    internal static bool IsUnsupported(Exception e) => OperatingSystem.IsWindows()
+        ? e.HResult is WindowsInvalidFunction or WindowsNotSupported
+        : e.HResult is UnixInvalidArgument
+            || e.HResult == (OperatingSystem.IsMacOS() ? MacNotSupported : LinuxNotSupported);
 
     /// <summary>Whether an exception comes from the file system.</summary>
     public static bool IsFailure(Exception e) => e is IOException or UnauthorizedAccessException;

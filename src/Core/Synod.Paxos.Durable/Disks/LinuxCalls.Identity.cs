@@ -14,6 +14,10 @@ internal static partial class LinuxCalls
     private const uint InodeField = 0x100;
     private const uint BirthField = 0x800; // STATX_BTIME
 
+    // These are the places of the inode and of its device.
+    private const int Inode = 4;
+    private const int Device = 17;
+
     /// <summary>SYS_statx, whose value depends on the processor; null if it is not known.</summary>
     private static readonly nint? s_statx = RuntimeInformation.ProcessArchitecture switch
     {
@@ -49,11 +53,18 @@ internal static partial class LinuxCalls
             && (MemoryMarshal.Cast<ulong, ushort>(fields)[Mode] & TypeBits) != Regular;
     }
 
+    /// <summary>The file system of a path; null if it cannot be examined.</summary>
+    internal static ulong? DeviceOf(string path)
+    {
+        Span<ulong> fields = stackalloc ulong[StatusFields];
+        return s_statx is { } statx && syscall(statx, WorkingDirectory, path, 0, TypeField, fields) == 0
+            ? fields[Device]
+            : null;
+    }
+
     /// <summary>Whether a path leads to the file of a handle. Null if one of them cannot be examined.</summary>
     internal static bool? IsSameFile(SafeFileHandle handle, string path)
     {
-        // These are the places of the inode and of its device.
-        const int Inode = 4, Device = 17;
         Span<ulong> opened = stackalloc ulong[StatusFields], named = stackalloc ulong[StatusFields];
         return s_statx is { } statx
             && syscall(statx, handle, "", EmptyPath, InodeField, opened) == 0

@@ -24,6 +24,24 @@ internal static partial class Volume
             : throw new IOException($"the space of {path} is unknown: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
+    /// <summary>
+    /// The directory at which the file system of a full path begins. The path need not exist. A second mount of the same
+    /// file system does not count, because systemd makes such mounts. Only Linux tells; elsewhere this is the root.
+    /// </summary>
+    public static string MountPointOf(string path)
+    {
+        path = Path.TrimEndingDirectorySeparator(path);
+        while (Path.GetDirectoryName(path) is { } parent)
+        {
+            if (OperatingSystem.IsLinux() && LinuxCalls.DeviceOf(path) is { } own && own != LinuxCalls.DeviceOf(parent))
+            {
+                break;
+            }
+            path = parent;
+        }
+        return path;
+    }
+
     [LibraryImport(
         "kernel32", EntryPoint = "GetDiskFreeSpaceExW", SetLastError = true,
         StringMarshalling = StringMarshalling.Utf16)]

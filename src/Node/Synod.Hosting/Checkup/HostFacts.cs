@@ -51,7 +51,7 @@ internal sealed class HostFacts : IDisposable
             CertificateEnd = first?.Expiry ?? DateTimeOffset.MaxValue,
             CertificateName = first?.FirstToEnd ?? "",
             CertificateProblem = refusedChange ?? _refusal ?? "",
-            Limits = [.. CountedLimits(), .. _sampled],
+            Limits = [.. CountedLimits(), .. _sampled, .. _upkeep.BackupRoom],
             Upkeep = _upkeep.Read(),
         };
     }

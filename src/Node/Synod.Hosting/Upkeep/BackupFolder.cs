@@ -17,6 +17,9 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
     private static readonly int LockIsHeld = OperatingSystem.IsWindows() ? WindowsSharingViolation
         : OperatingSystem.IsMacOS() ? MacWouldBlock : LinuxWouldBlock;
 
+    /// <summary>The file that this process has verified last.</summary>
+    private BackupName? _verified;
+
     /// <summary>Whether a folder would be lost with the data directory, which a restore needs empty.</summary>
     public static bool IsWithin(string folder, string dataDirectory)
     {
@@ -26,26 +29,52 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
 
     /// <summary>Verifies the backup of the present period, and writes it first if it is missing or damaged.</summary>
     /// <returns>The file of the period; null while another member uses the folder.</returns>
-    public async Task<BackupName?> CoverAsync(BackupStamp now, Func<Stream, Task> write, CancellationToken stop)
+    public async Task<BackupName?> CoverAsync(
+        BackupStamp now, Action makeRoom, Func<Stream, Task> write, CancellationToken stop)
     {
         using var held = TryLock(now);
         if (held is null)
         {
             return null;
         }
-        var name = FindIntact(now, stop);
-        name ??= await WriteAsync(now, write, stop).ConfigureAwait(false);
-        files.SyncDirectory(plan.Directory);
+        var name = List().Find(file => plan.Covers(file.Stamp, now) && IsIntact(file, stop));
+        name ??= await WriteAsync(now, makeRoom, write, stop).ConfigureAwait(false);
+        _verified = name;
+        DirectorySync.RunIfSupported(plan.Directory);
         return name;
     }
 
     /// <summary>Deletes the files that a result of <see cref="CoverAsync"/> replaces.</summary>
-    public void Prune(BackupName verified)
+    public void Prune(BackupName verified) => plan.Surplus(List(), verified).ForEach(Delete);
+
+    /// <summary>The files of this cluster, the oldest first. Later ones are from a clock that was wrong.</summary>
+    public List<SavedBackup> FilesUpTo(BackupStamp now) =>
+    [
+        .. from name in List()
+           where name.Stamp.Cluster == now.Cluster && name.Stamp.Time <= now.Time
+           let file = new FileInfo(PathOf(name.ToString()))
+           where file.Exists // Another member can have deleted it.
+           orderby name.Stamp.Time
+           select new SavedBackup(name, file.Length),
+    ];
+
+    /// <summary>Like <see cref="MakeRoom"/> between two backups, unless another member uses the folder.</summary>
+    public void GiveWay(BackupStamp now, BackupRoom room, List<BackupName> surplus, CancellationToken stop)
     {
-        foreach (var path in plan.Surplus(List(), verified).Select(old => PathOf(old.ToString())))
+        using var held = TryLock(now);
+        if (held is not null)
         {
-            files.Delete(path);
-            log.BackupDeleted(path);
+            MakeRoom(room, surplus, stop);
+        }
+    }
+
+    /// <summary>Deletes old files, but only while the newest one is intact. The caller has the lock.</summary>
+    public void MakeRoom(BackupRoom room, List<BackupName> surplus, CancellationToken stop)
+    {
+        if (surplus.Count > 0 && room.Files[^1].Name is var newest && (newest == _verified || IsIntact(newest, stop)))
+        {
+            _verified = newest;
+            surplus.ForEach(Delete);
         }
     }
 
@@ -56,33 +85,39 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
     }
 
     /// <summary>A name proves nothing, because the server of a mount can lose what it has acknowledged.</summary>
-    private BackupName? FindIntact(BackupStamp now, CancellationToken stop)
+    private bool IsIntact(BackupName name, CancellationToken stop)
     {
-        foreach (var name in List().Where(file => plan.Covers(file.Stamp, now)))
+        var path = PathOf(name.ToString());
+        try
         {
-            var path = PathOf(name.ToString());
-            try
-            {
-                Verify(path, stop);
-                return name;
-            }
-            catch (BackupException e)
-            {
-                // Under its name, it would count among the files that stay. Parts of it can still be restored.
-                files.Move(path, path + DamagedEnding);
-                log.BackupSetAside(path + DamagedEnding, e.Message);
-            }
+            Verify(path, stop);
+            return true;
         }
-        return null;
+        catch (BackupException e)
+        {
+            // Under its name, it would count among the files that stay. Parts of it can still be restored.
+            files.Move(path, path + DamagedEnding);
+            log.BackupSetAside(path + DamagedEnding, e.Message);
+            return false;
+        }
     }
 
-    private async Task<BackupName> WriteAsync(BackupStamp now, Func<Stream, Task> write, CancellationToken stop)
+    private void Delete(BackupName old)
+    {
+        var path = PathOf(old.ToString());
+        files.Delete(path);
+        log.BackupDeleted(path);
+    }
+
+    private async Task<BackupName> WriteAsync(
+        BackupStamp now, Action makeRoom, Func<Stream, Task> write, CancellationToken stop)
     {
         var start = $".{now.Prefix}{UnfinishedMark}";
         foreach (var leftover in Names().Where(name => name.StartsWith(start, StringComparison.Ordinal)))
         {
             files.Delete(PathOf(leftover));
         }
+        makeRoom();
         // Some file systems ignore locks. With one name, a member could then publish another member's half of a file.
         var unfinished = PathOf($"{start}{Guid.NewGuid():N}");
         try

@@ -16,6 +16,9 @@ internal static partial class BackupLog
     [LoggerMessage(LogLevel.Error, "a scheduled backup has failed, and is repeated in {Seconds:f0} s: {Reason}")]
     public static partial void ScheduledBackupFailed(this ILogger log, double seconds, string reason);
 
+    [LoggerMessage(LogLevel.Error, "scheduled backups wait for their folder: {Reason}")]
+    public static partial void BackupFolderUnusable(this ILogger log, string reason);
+
     [LoggerMessage(LogLevel.Warning, "a damaged backup is set aside as {File}, and written again: {Reason}")]
     public static partial void BackupSetAside(this ILogger log, string file, string reason);
 

@@ -39,6 +39,9 @@ internal sealed class HostUpkeep
 
     public BackupTurns Turns { get; } = new();
 
+    /// <inheritdoc cref="ScheduledBackups.Room"/>
+    public IReadOnlyList<LimitUse> BackupRoom => _scheduled?.Room ?? [];
+
     /// <summary>Does not block.</summary>
     public UpkeepFacts Read()
     {

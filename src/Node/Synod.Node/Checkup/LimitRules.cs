@@ -14,6 +14,10 @@ internal static class LimitRules
     /// <summary>Returns null for a limit with room, and for one that only a later release knows.</summary>
     public static Finding? Judge(string member, LimitUse use)
     {
+        if (use.Kind == LimitKind.Backups)
+        {
+            return UpkeepRules.OfRoom(member, use);
+        }
         if (use.Max <= 0 || use.Used < use.Max * NearlyReached)
         {
             return null;

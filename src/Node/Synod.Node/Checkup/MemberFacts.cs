@@ -54,4 +54,7 @@ internal enum LimitKind : byte
     Heap = 5,
     Connections = 6,
     OpenFiles = 7,
+
+    /// <summary>The scheduled backups that shall stay, of those for which their folder has room.</summary>
+    Backups = 8,
 }

@@ -1,10 +1,13 @@
+using Synod.Node.Strength;
+
 namespace Synod.Node.Checkup;
 
 /// <summary>The findings about backups and neglected settings.</summary>
 internal static class UpkeepRules
 {
     private const string BackupRemedy =
-        "Start the voters with --backup-dir, or run synod backup regularly. An application sets BackupDirectory.";
+        "Start the voters with --backup-dir, or run synod backup regularly. An application sets BackupDirectory."
+        + StrengthRules.DrainFirst;
 
     public static IEnumerable<Finding> OfBackup(ClusterFacts cluster) => cluster.Backup switch
     {
@@ -21,6 +24,12 @@ internal static class UpkeepRules
         select new Finding(
             "backup_failed", member.Name, $"its scheduled backup has failed: {problem.TrimEnd('.')}",
             "Remove that cause. The member tries again by itself.");
+
+    /// <summary>Backups go on, but the history is shorter than the operator expects.</summary>
+    public static Finding? OfRoom(string member, LimitUse files) => files.Used <= files.Max ? null : new(
+        "backup_room", member,
+        FormattableString.Invariant($"its folder has room for only {files.Max} of the {files.Used} backups to keep"),
+        "Free or add space, give --backup-dir another disk, or lower --backup-keep." + StrengthRules.DrainFirst);
 
     public static IEnumerable<Finding> OfSettings(string member, UpkeepFacts facts)
     {

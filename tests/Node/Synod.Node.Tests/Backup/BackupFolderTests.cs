@@ -53,7 +53,7 @@ public sealed class BackupFolderTests : IDisposable
 
         await Assert.ThrowsAsync<IOException>(() => CoverAsync(On(2), async file =>
         {
-            using var reserving = new ReservingStream(file, () => ((5 << 20) - file.Length, 3 << 20));
+            using var reserving = new ReservingStream(file, () => new([], (5 << 20) - file.Length, 0, 3 << 20));
             for (; written < 5 << 20; written += 1 << 18)
             {
                 await reserving.WriteAsync(new byte[1 << 18]);
@@ -84,6 +84,18 @@ public sealed class BackupFolderTests : IDisposable
     }
 
     [Fact]
+    public async Task No_file_makes_room_while_the_newest_one_is_damaged()
+    {
+        await CoverAsync(On(1), WriteAsync);
+        await File.WriteAllTextAsync(Path.Combine(_directory.FullName, new BackupName(On(2)).ToString()), "damaged");
+        var room = new BackupRoom(Folder.FilesUpTo(On(3)), 0, 0, 0);
+
+        Folder.GiveWay(On(3), room, [room.Files[0].Name], default);
+
+        Assert.Equal(new BackupName(On(1)), Assert.Single(Folder.FilesUpTo(On(3))).Name);
+    }
+
+    [Fact]
     public async Task A_backup_that_lacks_content_says_so_in_its_name()
     {
         await CoverAsync(On(1), WriteAsync);
@@ -107,7 +119,7 @@ public sealed class BackupFolderTests : IDisposable
 
     private async Task<BackupName?> CoverAsync(BackupStamp now, Func<Stream, Task> write)
     {
-        var name = await Folder.CoverAsync(now, write, default);
+        var name = await Folder.CoverAsync(now, static () => { }, write, default);
         if (name is not null)
         {
             Folder.Prune(name);

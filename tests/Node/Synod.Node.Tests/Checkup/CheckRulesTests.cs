@@ -41,6 +41,7 @@ public sealed class CheckRulesTests
     [InlineData("disk_space", "95 % of the inodes")]
     [InlineData("memory", "the store registers")]
     [InlineData("connections", "(90 of 100)")]
+    [InlineData("backup_room", "only 0 of the 28 backups")]
     [InlineData("open_files", "(1000 of 1024)")]
     public void A_fact_that_would_hurt_is_listed_with_its_member(string check, string words)
     {
@@ -57,6 +58,7 @@ public sealed class CheckRulesTests
             "disk_space" => SoundFacts with { Limits = [new(LimitKind.Inodes, 95, 100)] },
             "memory" => SoundFacts with { Limits = [new(LimitKind.StoreMemory, 9, 10, "registers")] },
             "connections" => SoundFacts with { Limits = [new(LimitKind.Connections, 90, 100)] },
+            "backup_room" => SoundFacts with { Limits = [new(LimitKind.Backups, 28, 0), new(LimitKind.Backups, 9, 9)] },
             _ => SoundFacts with { Limits = [new(LimitKind.OpenFiles, 1000, 1024)] },
         };
         AssertOnly(ClusterWith(Sound with { Facts = facts }), check, "n3", words);
