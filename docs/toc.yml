@@ -187,6 +187,7 @@
     - href: decisions/0144-the-old-authority-signs-the-new-one.md
     - href: decisions/0145-the-check-takes-the-view-of-the-majority.md
     - href: decisions/0146-old-backups-make-room.md
+    - href: decisions/0147-a-member-checks-its-next-start.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md

@@ -48,7 +48,8 @@ public sealed class BackupFolderTests(ITestOutputHelper output) : IDisposable
         var mount = $"mount -i -t fuse -o fd=9,rootmode=40000,user_id=0,group_id=0 dead {_folder}";
 
         node.StartUnder(
-            "unshare", "--mount", "sh", "-c", $"exec 9<>/dev/fuse && {mount} && exec \"$@\" --backup-dir {_folder}", "sh");
+            "unshare", "--mount", "sh", "-c",
+            $"exec 9<>/dev/fuse && {mount} && exec \"$@\" --backup-dir {_folder}", "sh");
 
         await node.WaitForLineAsync("scheduled backups wait", $"{_folder} does not answer");
         await cluster.PutEventuallyAsync("key", "value");

@@ -23,7 +23,7 @@ public sealed class CheckTests(ITestOutputHelper output)
         await cluster.Nodes[2].KillAsync();
         await ExpectAsync($"{asked} --ignore founding,no_tls", "down n3, no_users");
         cluster.Nodes[2].Start();
-        await ExpectAsync($"{asked} --ignore no_tls,no_users", "founding n1, founding n2");
+        await ExpectAsync($"{asked} --ignore no_tls,no_users", "settings_differ, founding n1, founding n2");
 
         await cluster.Nodes[0].KillAsync();
         var silent = await CheckAsync(asked);
@@ -46,9 +46,11 @@ public sealed class CheckTests(ITestOutputHelper output)
         await ExpectAsync($"--endpoints {secured.First.ClientUrl} --user alice:alice-secret", "");
 
         var renewed = secured.Cluster.Nodes[1];
+        await renewed.WaitForLastFormatAsync();
         File.Copy($"{secured.Files}/bob.key", $"{secured.Files}/n2.key", overwrite: true);
         File.Copy($"{secured.Files}/bob.crt", $"{secured.Files}/n2.crt", overwrite: true);
 
+        Assert.Contains("n2 must not stop, because it could not return", await DrainAsync(secured.First, "n2"));
         await renewed.WaitForLineAsync(" WARN ", "previous TLS files stay in use", "members would refuse");
         await ExpectAsync(
             $"--endpoints {secured.Https} {secured.CertificateOf("alice")}", "certificate_refused n2");
@@ -58,6 +60,48 @@ public sealed class CheckTests(ITestOutputHelper output)
         secured.Cluster.Nodes[2].Start(secured.Flags);
         await secured.Cluster.WaitUntilReadyAsync(secured.Cluster.Nodes[2]);
     }
+
+    [Fact]
+    public async Task The_certificate_of_a_client_is_listed_by_every_member_until_it_is_renewed()
+    {
+        await using var secured = new SecuredCluster();
+        await secured.StartAsync(output, count: 3);
+        var asked = $"--endpoints {secured.Cluster.Nodes[1].ClientUrl} --user alice:alice-secret";
+
+        foreach (var (days, expected) in new[] { (2, "client_certificate_ends"), (90, "") })
+        {
+            await SecuredCluster.SynodAsync($"certs user bob --directory {secured.Files} --days {days}");
+            await CheckAsync($"--endpoints {secured.Https} {secured.CertificateOf("bob")}");
+            await ExpectAsync($"{asked} --ignore authority_key", expected);
+        }
+    }
+
+    [Fact]
+    public async Task A_changed_file_awaits_a_restart_and_a_broken_one_prevents_the_drain()
+    {
+        await using var cluster = await TestCluster.StartAsync(output, 3);
+        var (changed, file) = (cluster.Nodes[2], Path.Combine(cluster.TemporaryDirectory, "n3.yaml"));
+        var asked = $"--endpoints {cluster.Nodes[0].ClientUrl} --ignore no_users";
+        await changed.WaitForLastFormatAsync();
+        await changed.KillAsync();
+        await File.WriteAllTextAsync(file, "max-request-bytes: 1572864");
+        changed.Start("--config-file", file);
+        await ExpectAsync(asked, "");
+
+        await File.WriteAllTextAsync(file, "max-request-bites: 2000000");
+        Assert.Contains("could not return", await DrainAsync(cluster.Nodes[0], "n3"));
+        await ExpectAsync(asked, "settings_refused n3");
+
+        await File.WriteAllTextAsync(file, "max-request-bytes: 2000000");
+        await ExpectAsync(asked, "restart_due n3");
+        Assert.Contains("n3 is drained", await DrainAsync(cluster.Nodes[0], "n3"));
+        await changed.TerminateAsync();
+        changed.Start("--config-file", file);
+        await ExpectAsync(asked, "settings_differ");
+    }
+
+    private static Task<string> DrainAsync(NodeUnderTest asked, string member) =>
+        SecuredCluster.SynodAsync($"member drain {member} --endpoints {asked.ClientUrl} --user root:root-secret");
 
     private static string PlainPort() =>
         $"--listen-client-http-urls=http://0.0.0.0:{TestPorts.Take()}";

@@ -40,8 +40,9 @@ internal static class HostedApis
         http.BeforeScrape = life.Health.RefreshAsync;
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup, http.NewPageBuilder());
         var upkeep = new HostUpkeep(life, options.Backups, [options.PeerTls, options.ClientTls], audit, metrics);
-        life.Checkup.HostFacts =
-            metrics.Add(new HostFacts(life, http, tls, PeerSecurity.PlainUrlOf(options), upkeep)).Read;
+        var facts = metrics.Add(new HostFacts(life, http, tls, options, upkeep));
+        life.Checkup.HostFacts = facts.Read;
+        life.Checkup.RenewHostFacts = facts.RenewAsync;
         http.NodePages["/identity"] = new IdentityPage(keys.Node);
         http.NodePages[TimePage.Path] = new TimePage(life.TimeOfDay);
         var hosted = new HostedNode(keys.Service, http, life, roundTrips, upkeep)

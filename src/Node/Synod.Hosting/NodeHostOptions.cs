@@ -6,6 +6,7 @@ using Synod.KeyValue.Commands;
 using Synod.KeyValue.Compaction;
 using Synod.KeyValue.Watches;
 using Synod.Node.Backup;
+using Synod.Node.Checkup;
 using Synod.Node.Settings;
 using Synod.Node.Stores;
 using Synod.Node.Stores.Blobs;
@@ -165,6 +166,12 @@ internal sealed record NodeHostOptions
 
     /// <summary>Where the APIs with ports of their own listen.</summary>
     internal IReadOnlyList<string> OtherApiUrls { get; init; } = [];
+
+    /// <summary>The settings of those APIs that must be equal on all members.</summary>
+    internal IReadOnlyList<SharedSetting> SharedApiSettings { get; init; } = [];
+
+    /// <summary>Reads the files of the settings again. It can block, and its calls must not overlap.</summary>
+    internal Func<NextStart> ReadNextStart { get; init; } = static () => NextStart.Same;
 
     /// <inheritdoc cref="NodeSettings.IsTrial"/>
     internal bool IsTrial { get; init; }

@@ -29,12 +29,12 @@ internal sealed class NodeLife : IAsyncDisposable
         context.Board.Proofs = Proofs;
         Health = new NodeHealth(context, stores, Proofs);
         context.RefreshProofs = () => Health.Refreshed();
-        Drains = parts.Add(new Drains(context, new OwnDrain(context, stores, Proofs, Health)));
         context.Links.Proofs.Standings.Set(
             context.Directory.Record.Node, new(context.Settings.LeaderPriority, IsDrained: false));
         TimeOfDay = new TimeOfDay(context);
         Checkup = new NodeCheckup(context, stores.Stalls, Health, TimeOfDay);
-        context.Links.Reports.Start(Health.OwnReports, Checkup.OwnFacts, () =>
+        Drains = parts.Add(new Drains(context, new OwnDrain(context, stores, Proofs, Health, Checkup)));
+        context.Links.Reports.Start(Health.OwnReports, Checkup.ReportedFacts, () =>
         {
             Health.Silent.Look();
             Proofs.RenewIfSlow();

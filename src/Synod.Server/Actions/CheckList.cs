@@ -10,6 +10,9 @@ internal sealed class CheckList(
 {
     private readonly CheckCall _call = new(endpoints, timeout, credentials);
 
+    /// <summary>What the command has found on its own machine.</summary>
+    public IReadOnlyList<Finding> Local { get; init; } = [];
+
     /// <param name="json">Whether each finding is a line of JSON.</param>
     /// <param name="ignored">The checks whose findings are left out.</param>
     /// <param name="cancellation">Ends the command.</param>
@@ -37,7 +40,8 @@ internal sealed class CheckList(
             var hint = NearestNames.To(name, CheckNames.All) is [var near, ..] ? $"; did you mean {near}?" : "";
             error.WriteLine($"synod: --ignore: there is no check {name}{hint}");
         }
-        var findings = all.FindAll(finding => !ignored.Contains(finding.Check));
+        var findings = all.Union(Local).Where(finding => !ignored.Contains(finding.Check))
+            .GroupBy(static finding => finding.Check).SelectMany(static same => same).ToList();
         foreach (var line in json ? findings.Select(Json) : Lines(findings))
         {
             output.WriteLine(line);

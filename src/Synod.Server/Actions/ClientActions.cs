@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Synod.Client;
 using Synod.Client.Etcd;
+using Synod.Node.Checkup;
 using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
 using Synod.Server.Trust;
@@ -184,11 +185,16 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
         new StatusTable(endpoints, timeout, Credentials, output, error).PrintAsync(json, cancellation);
 
     /// <summary>Prints what would hurt later. Fails if there is such a finding, or no member answers.</summary>
-    public async Task<int> CheckAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation)
+    public Task<int> CheckAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation) =>
+        CheckAsync(json, ignored, [], cancellation);
+
+    /// <summary>The same, with findings of this machine.</summary>
+    public async Task<int> CheckAsync(
+        bool json, IReadOnlyCollection<string> ignored, IReadOnlyList<Finding> local, CancellationToken cancellation)
     {
         try
         {
-            return await new CheckList(endpoints, timeout, Credentials, output, error)
+            return await new CheckList(endpoints, timeout, Credentials, output, error) { Local = local }
                 .PrintAsync(json, ignored, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)

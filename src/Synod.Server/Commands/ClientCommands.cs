@@ -185,8 +185,8 @@ internal static class ClientCommands
             "check",
             "List what would hurt a running cluster later, each with its remedy: flags that could found a second\n" +
             "cluster, no TLS or users, certificates that end or would be refused, wrong clocks, slow disks, limits\n" +
-            "that are nearly reached, missing backups, mixed versions, and members that do not answer. The exit\n" +
-            "code is 0 if nothing was found, and 1 after a finding or if the cluster could not be checked.\n\n" +
+            "that are nearly reached, missing backups, mixed versions or settings, and members that do not answer.\n" +
+            "The exit code is 0 if nothing was found, and 1 after a finding or if nothing could be checked.\n\n" +
             "  synod check --endpoints 10.0.0.1:2379\n  synod check --json --ignore no_tls")
         {
             json, ignore.MayBeEmpty(),
@@ -199,10 +199,15 @@ internal static class ClientCommands
                 {
                     parsed.InvocationConfiguration.Error.WriteLine($"synod: {hint}");
                 }
-                var ignored = string.Join(',', parsed.GetValue(ignore) ?? []).Split(',', StringSplitOptions.TrimEntries);
-                return await actions.CheckAsync(parsed.GetValue(json), ignored, cancellation).ConfigureAwait(false);
+                var ignored = string.Join(',', parsed.GetValue(ignore) ?? [])
+                    .Split(',', StringSplitOptions.TrimEntries);
+                var local = ClusterFolder.OfClient(parsed) is { } folder
+                    ? IssuedCertificates.Check(folder.CertificatesDirectory, DateTimeOffset.UtcNow)
+                    : [];
+                return await actions.CheckAsync(parsed.GetValue(json), ignored, local, cancellation)
+                    .ConfigureAwait(false);
             },
-            "Client addresses, comma-separated. The first node that answers reports for all members.");
+            "Client addresses, comma-separated. One is enough, because each member reports for all.");
         return command;
     }
 

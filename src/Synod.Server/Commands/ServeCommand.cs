@@ -38,7 +38,7 @@ internal static class ServeCommand
         var options = new SettingOptions(command);
         var watchesInput = new Option<bool>("--stop-with-stdin") { Hidden = true };
         command.Add(watchesInput);
-        command.SetAction((parsed, _) => RunAsync(options.Gather(parsed), parsed.GetValue(watchesInput)));
+        command.SetAction((parsed, _) => RunAsync(() => options.Gather(parsed), parsed.GetValue(watchesInput)));
         HelpWithExamples.AddTo(command, Examples);
         return command;
     }
@@ -66,10 +66,12 @@ internal static class ServeCommand
             || ServeSettings.All.Find(name) is not null || name == ServeSettings.ConfigFile.Name;
     }
 
-    private static Task<int> RunAsync(SettingSources sources, bool stopsWithStandardInput)
+    private static Task<int> RunAsync(Func<SettingSources> gather, bool stopsWithStandardInput)
     {
+        var sources = gather();
         var read = ServeOptionsReader.Read(sources, out var errors) ?? throw new UserErrorException(errors);
+        var node = read.Node with { ReadNextStart = new SettingsWatch(sources, read, gather).Read };
         return NodeProcess.RunAsync(
-            read with { StopsWithStandardInput = stopsWithStandardInput }, sources.UnknownVariables);
+            read with { Node = node, StopsWithStandardInput = stopsWithStandardInput }, sources.UnknownVariables);
     }
 }

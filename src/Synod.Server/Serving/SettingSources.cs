@@ -20,6 +20,7 @@ internal sealed class SettingSources
     private readonly IReadOnlyList<ServeSetting> _settings;
     private readonly List<string> _errors = [];
     private readonly List<string> _warnings = [];
+    private string _file = "";
 
     private SettingSources(IReadOnlyList<ApiDescriptor> apis) => (Apis, _settings) = (apis, ServeSettings.Of(apis));
 
@@ -89,6 +90,13 @@ internal sealed class SettingSources
         return sources;
     }
 
+    /// <summary>The settings that have a value.</summary>
+    public IEnumerable<string> Names => _values.Keys;
+
+    /// <summary>The files that the settings come from or name.</summary>
+    public IEnumerable<string> Files => Names.Where(name => _settings.Find(name)?.ValueName == "FILE")
+        .Select(name => _values[name].Text).Append(_file).Where(static path => path.Length > 0);
+
     /// <summary>The value of a setting, or null if no source has it.</summary>
     public SettingValue? Find(string name) => _values.GetValueOrDefault(name);
 
@@ -142,6 +150,7 @@ internal sealed class SettingSources
             return;
         }
         file = UserPath.Resolve(file);
+        _file = file;
         try
         {
             var settings = SettingsFile.Read(readFile(file), out var warning);

@@ -31,4 +31,7 @@ internal enum MemberTopic : byte
 
     /// <summary>Like <see cref="Facts"/>, and those of backups and neglected settings. Since link level 10.</summary>
     FactsWithUpkeep = 11,
+
+    /// <summary>Like <see cref="FactsWithUpkeep"/>, and settings and certificates of clients. Since format 9.</summary>
+    FactsWithSettings = 12,
 }

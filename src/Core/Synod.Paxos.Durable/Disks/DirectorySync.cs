@@ -30,8 +30,8 @@ internal static partial class DirectorySync
     }
 
     /// <summary>
-    /// Like <see cref="Run"/>, for the folder of a saved file. Some shares cannot sync a directory, because their server
-    /// stores each name at once. A data directory must not use this.
+    /// Like <see cref="Run"/>, for the folder of a saved file. Some shares cannot sync a directory, because their
+    /// server stores each name at once. A data directory must not use this.
     /// </summary>
     /// <exception cref="IOException">The sync failed for another reason.</exception>
     public static void RunIfSupported(string path)

@@ -25,8 +25,8 @@ internal static partial class Volume
     }
 
     /// <summary>
-    /// The directory at which the file system of a full path begins. The path need not exist. A second mount of the same
-    /// file system does not count, because systemd makes such mounts. Only Linux tells; elsewhere this is the root.
+    /// The directory at which the file system of a full path begins. The path need not exist. A second mount of the
+    /// same file system does not count, because systemd makes those. Only Linux tells; elsewhere this is the root.
     /// </summary>
     public static string MountPointOf(string path)
     {

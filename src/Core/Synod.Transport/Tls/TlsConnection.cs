@@ -20,6 +20,9 @@ internal sealed class TlsConnection : IDisposable
     /// <summary>The common name in the verified certificate of the other end; null if there is none.</summary>
     public string? CommonName { get; internal set; }
 
+    /// <summary>The end of that certificate.</summary>
+    internal DateTimeOffset End { get; set; }
+
     internal Action Abort { get; }
 
     /// <summary>The certificate of the other end and those of its authorities.</summary>

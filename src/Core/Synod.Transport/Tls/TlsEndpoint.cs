@@ -58,6 +58,9 @@ internal sealed class TlsEndpoint : IDisposable
 
     private delegate string? Rule(X509Certificate2 certificate, TlsSettings settings);
 
+    /// <summary>A handshake has succeeded. The handler must not block.</summary>
+    internal event Action<TlsConnection>? Opened;
+
     /// <summary>The files and the rules.</summary>
     public TlsSettings Settings { get; }
 
@@ -113,8 +116,14 @@ internal sealed class TlsEndpoint : IDisposable
         return isRevoked;
     }
 
-    /// <summary>Why the other end would refuse the files in use; null if no reason is known.</summary>
-    internal string? Review() => _review.RefusalOf(_certificates.Current, _clock.GetUtcNow());
+    /// <summary>Reads the files now, and says why the other end would refuse those in use.</summary>
+    /// <returns>Null if no reason is known.</returns>
+    internal string? Review()
+    {
+        var now = _clock.GetUtcNow();
+        _certificates.Reload(now);
+        return _review.RefusalOf(_certificates.Current, now);
+    }
 
     /// <summary>An endpoint that asks for no certificate, and always has the same files as this one.</summary>
     internal TlsEndpoint WithoutAuthority() => new(this);
@@ -218,6 +227,7 @@ internal sealed class TlsEndpoint : IDisposable
         {
             await handshake.ConfigureAwait(false);
             _open[connection] = true;
+            Opened?.Invoke(connection);
             return connection;
         }
         catch (Exception e)
@@ -248,6 +258,7 @@ internal sealed class TlsEndpoint : IDisposable
             var remaining = TrustedAuthorities.RemainingErrors(files.Authorities, chain, errors)
                 & ~SslPolicyErrors.RemoteCertificateNameMismatch;
             connection.CommonName = SubjectNames.CommonNameOf(certificate.SubjectName);
+            connection.End = CertificateReview.EndOf(certificate);
             connection.Chain = [.. chain.ChainElements.Select(
                 static link => (link.Certificate.IssuerName.Name, link.Certificate.SerialNumber))];
             connection.Keys = [.. chain.ChainElements.Select(static link => link.Certificate.GetPublicKeyString())];

@@ -17,12 +17,20 @@ internal sealed class HostFacts : IDisposable
 {
     private static readonly TimeSpan SampleEvery = TimeSpan.FromSeconds(5);
 
+    /// <summary>A member whose disk hangs must still be able to stop.</summary>
+    private static readonly TimeSpan RenewWaitMax = TimeSpan.FromSeconds(2);
+
     private readonly NodeLife _life;
     private readonly HttpHost _http;
     private readonly NodeTls _tls;
     private readonly string? _plainPeerUrl;
     private readonly HostUpkeep _upkeep;
+    private readonly Func<NextStart> _readNextStart;
+    private readonly List<SharedSetting> _shared;
+    private readonly ShownCertificates _shown = new();
+    private readonly Lock _reviewing = new();
     private readonly ITimer _timer;
+    private volatile NextStart _nextStart = NextStart.Same;
     private volatile LimitUse[] _sampled = [];
     private volatile string? _refusal;
     private int _isSampling;
@@ -30,12 +38,18 @@ internal sealed class HostFacts : IDisposable
     /// <param name="life">The node.</param>
     /// <param name="http">Its server.</param>
     /// <param name="tls">Its certificates, which learn here which hosts they must name.</param>
-    /// <param name="plainPeerUrl">Its address for peers, if that has no encryption.</param>
+    /// <param name="options">Its settings.</param>
     /// <param name="upkeep">Its further facts.</param>
-    public HostFacts(NodeLife life, HttpHost http, NodeTls tls, string? plainPeerUrl, HostUpkeep upkeep)
+    public HostFacts(NodeLife life, HttpHost http, NodeTls tls, NodeHostOptions options, HostUpkeep upkeep)
     {
-        (_life, _http, _tls, _plainPeerUrl) = (life, http, tls, plainPeerUrl);
+        _life = life;
+        _http = http;
+        _tls = tls;
         _upkeep = upkeep;
+        _plainPeerUrl = PeerSecurity.PlainUrlOf(options);
+        _shared = SharedSettings.Of(options);
+        _readNextStart = options.ReadNextStart;
+        tls.Clients?.Opened += _shown.Note;
         tls.Peers?.ExpectHosts(PeerHosts);
         tls.Clients?.ExpectHosts(ClientHosts);
         _timer = http.Time.CreateTimer(_ => Sample(), null, TimeSpan.Zero, SampleEvery);
@@ -53,7 +67,23 @@ internal sealed class HostFacts : IDisposable
             CertificateProblem = refusedChange ?? _refusal ?? "",
             Limits = [.. CountedLimits(), .. _sampled, .. _upkeep.BackupRoom],
             Upkeep = _upkeep.Read(),
+            SharedSettings = _shared,
+            NextStart = _nextStart,
+            ClientCertificates = _shown.Read(),
         };
+    }
+
+    /// <summary>Reads the files that the next start needs, because an operator can have just changed them.</summary>
+    public async Task RenewAsync()
+    {
+        try
+        {
+            await Task.Run(ReviewFiles).WaitAsync(RenewWaitMax, _http.Time).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // The last sample counts, and the status shows the disk.
+        }
     }
 
     public void Dispose() => _timer.Dispose();
@@ -98,16 +128,30 @@ internal sealed class HostFacts : IDisposable
         {
             return;
         }
-        var refusal = _tls.Endpoints.Select(static endpoint => endpoint.Review()).OfType<string>().FirstOrDefault();
-        if (refusal is not null && refusal != _refusal)
-        {
-            _life.Context.Setup.Log.CertificateInUseIsRefused(refusal);
-        }
-        _refusal = refusal;
+        ReviewFiles();
+        _shown.Sample(_tls.Clients?.Connections ?? [], HasLostAccess, _http.Time.GetUtcNow());
         _sampled = [.. MeasureHeap(), .. MeasureFiles()];
         _upkeep.Sample();
         Volatile.Write(ref _isSampling, 0);
     }
+
+    private void ReviewFiles()
+    {
+        lock (_reviewing)
+        {
+            var refusals = _tls.Endpoints.Select(static endpoint => endpoint.Review()).OfType<string>().ToList();
+            if (refusals is [var refusal, ..] && refusal != _refusal)
+            {
+                _life.Context.Setup.Log.CertificateInUseIsRefused(refusal);
+            }
+            _refusal = refusals.FirstOrDefault();
+            _nextStart = _readNextStart();
+        }
+    }
+
+    private bool HasLostAccess(string name, ulong[] certificates) => Array.Exists(certificates, _tls.Revoked.Contains)
+        || (_tls.Clients!.Settings.NamesUsers && _life.Keys.Service.AppliedAccess is { IsEnabled: true } access
+            && !access.Users.ContainsKey(name));
 
     /// <summary>Only a full collection shows what is in use.</summary>
     private static LimitUse[] MeasureHeap()

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
 using Synod.Node;
+using Synod.Node.Checkup;
 using Synod.Node.Proofs;
 
 namespace Synod.Hosting.Http;
@@ -28,6 +29,8 @@ internal sealed class DrainPage(NodeLife life, ClientContext clients) : PlainPag
             $"{name} must not stop, because the other ready and undrained voters are no majority; see synod status"),
         DrainResult.StillLeads => (StatusCodes.Status409Conflict,
             $"{name} must not stop, because a store has found no other leader; see synod status"),
+        DrainResult.CannotReturn => (StatusCodes.Status409Conflict,
+            $"{name} must not stop, because it could not return with its present files; see synod check"),
         DrainResult.Down => (StatusCodes.Status409Conflict, $"{name} is down or cut off; see synod status"),
         _ => (StatusCodes.Status504GatewayTimeout, $"{name} has not answered; synod status shows if it is drained"),
     };
@@ -63,6 +66,10 @@ internal sealed class DrainPage(NodeLife life, ClientContext clients) : PlainPag
             DrainResult.Silent => AuditResult.Unknown,
             _ => AuditResult.Failed,
         });
-        return Describe(result, member.Name, isUndo);
+        var (status, text) = Describe(result, member.Name, isUndo);
+        // The report with the reason can come later than the refusal.
+        var reason = status != StatusCodes.Status409Conflict ? null : life.Checkup.Findings.FirstOrDefault(
+            finding => finding.Member == member.Name && CheckRules.PreventsReturn(finding));
+        return (status, reason is null ? text : $"{text}. {reason.Text}");
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ReservingStream(Stream file, Func<BackupRoom> measure) : S
 
     public override bool CanWrite => true;
 
-    /// <summary>The bytes that it had taken when the reserve or the end of the disk was reached; otherwise null.</summary>
+    /// <summary>The bytes that it had taken when it ran out of space; otherwise null.</summary>
     public long? OutOfSpaceAt { get; private set; }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>

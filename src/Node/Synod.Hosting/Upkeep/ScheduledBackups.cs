@@ -9,8 +9,8 @@ using Synod.Storage.Disks;
 namespace Synod.Hosting.Upkeep;
 
 /// <summary>
-/// Carries out a <see cref="BackupPlan"/>. One loop does all the work, so backups never pile up. No other code of a node
-/// touches the folder, because a mount can hang for good.
+/// Carries out a <see cref="BackupPlan"/>. One loop does all the work, so backups never pile up. No other code of a
+/// node touches the folder, because a mount can hang for good.
 /// </summary>
 internal sealed class ScheduledBackups(
     NodeLife life, BackupPlan plan, NewestBackup newest, BackupTurns turns, AuditClient audit) : IAsyncDisposable
@@ -39,7 +39,7 @@ internal sealed class ScheduledBackups(
     private long _storedBytes;
     private long? _outOfSpaceAt;
 
-    /// <summary>Why the last backup is not good, or the next will fail; otherwise empty. Any thread may read it.</summary>
+    /// <summary>Why the last or the next backup is not good; otherwise empty. Any thread may read it.</summary>
     public string Problem => _folderProblem ?? _failure
         ?? (_dueSince is { Time: var due } && newest.Now?.Time - due > plan.AgeMaxOf(due)
             ? $"it has not ended since {due:u}. Check the mount of {plan.Directory}, and the members that share it"
@@ -80,7 +80,7 @@ internal sealed class ScheduledBackups(
         }
     }
 
-    /// <summary>Finds a mount that is gone or hangs, also between two backups, and gives room back to the data.</summary>
+    /// <summary>Finds a mount that is gone or hangs, and gives room back to the data.</summary>
     private async Task InspectAsync(BackupStamp now, CancellationToken stop)
     {
         var measuring = Task.Run(() => Measure(now), stop);

@@ -9,6 +9,8 @@ namespace Synod.Node.Checkup;
 /// </summary>
 internal static class CheckRules
 {
+    private const string CertificateRefused = "certificate_refused";
+
     /// <summary>With fewer voters, a majority needs all of them.</summary>
     private const int VotersMin = 3;
 
@@ -20,7 +22,13 @@ internal static class CheckRules
 
     public static bool IsSlow(TimeSpan writeTime) => writeTime >= SlowWrite;
 
-    public static bool EndsSoon(MemberFacts facts, DateTimeOffset now) => facts.CertificateEnd - now < RenewBefore;
+    public static bool EndsSoon(DateTimeOffset end, DateTimeOffset now) => end - now < RenewBefore;
+
+    public static string Ends(DateTimeOffset end, DateTimeOffset now) =>
+        Invariant($"{(end < now ? "has ended" : "ends")} on {end.UtcDateTime:u}");
+
+    /// <summary>Whether the member of this finding could not return after a stop. A drain refuses it.</summary>
+    public static bool PreventsReturn(Finding finding) => finding.Check is CertificateRefused or SettingRules.Refused;
 
     /// <summary>What hurts already comes first. Findings of the same check follow each other.</summary>
     public static List<Finding> Findings(ClusterFacts cluster)
@@ -31,6 +39,10 @@ internal static class CheckRules
             .. OfWeaknesses(cluster), .. OfAlarms(cluster), .. OfLostKeys(reported), .. OfStates(reported),
             .. OfSize(cluster), .. OfDuplicates(cluster), .. Warnings(cluster.Members),
             .. reported.SelectMany(member => OfCertificates(member.Name, member.Facts!, cluster.Now)),
+            .. ClientCertificateRules.Findings(
+                reported.SelectMany(static member => member.Facts!.ClientCertificates), cluster.Now),
+            .. reported.SelectMany(static member => SettingRules.OfNextStart(member.Name, member.Facts!.NextStart)),
+            .. SettingRules.OfDifferences(reported),
             .. reported.SelectMany(static member => OfMachine(member.Name, member.Facts!)),
             .. reported.SelectMany(static member => OfSettings(member.Name, member.Facts!))
                 .Select(finding => OfVersions(cluster.Members).Any() ? AfterUpgrade(finding) : finding),
@@ -133,18 +145,17 @@ internal static class CheckRules
 
     private static IEnumerable<Finding> OfCertificates(string member, MemberFacts facts, DateTimeOffset now)
     {
-        if (EndsSoon(facts, now))
+        if (EndsSoon(facts.CertificateEnd, now))
         {
-            var verb = facts.CertificateEnd < now ? "has ended" : "ends";
             yield return new(
                 "certificate_ends", member,
-                Invariant($"the certificate {facts.CertificateName} {verb} on {facts.CertificateEnd.UtcDateTime:u}"),
+                $"the certificate {facts.CertificateName} {Ends(facts.CertificateEnd, now)}",
                 "Renew it, or replace the authority if it is that one. A member loads new files without a restart.");
         }
         if (facts.CertificateProblem.Length > 0)
         {
             yield return new(
-                "certificate_refused", member, facts.CertificateProblem.TrimEnd('.'),
+                CertificateRefused, member, facts.CertificateProblem.TrimEnd('.'),
                 "Correct the TLS files before this member or another one restarts.");
         }
     }

@@ -40,7 +40,8 @@ internal static class LimitRules
                 "connections", "its limit of client connections",
                 "Find the client with many connections, or raise the limit of open files and the memory." + DrainFirst),
             LimitKind.OpenFiles => Count(
-                "open_files", "its limit of open files", "Raise that limit, for example with LimitNOFILE." + DrainFirst),
+                "open_files", "its limit of open files",
+                "Raise that limit, for example with LimitNOFILE." + DrainFirst),
             _ => null,
         };
 

@@ -35,6 +35,18 @@ internal sealed record MemberFacts
 
     /// <summary>The voters whose heartbeats do not arrive.</summary>
     public IReadOnlyList<NodeId> Unheard { get; init; } = [];
+
+    public IReadOnlyList<SharedSetting> SharedSettings { get; init; } = [];
+
+    public NextStart NextStart { get; init; } = NextStart.Same;
+
+    public IReadOnlyList<ClientCertificate> ClientCertificates { get; init; } = [];
+
+    /// <summary>Whether it has facts that only travel behind the gate of format 9.</summary>
+    public bool NeedsGate => SharedSettings.Count > 0 || NextStart != NextStart.Same || ClientCertificates.Count > 0;
+
+    public MemberFacts BeforeGate() =>
+        this with { SharedSettings = [], NextStart = NextStart.Same, ClientCertificates = [] };
 }
 
 /// <summary>How much of a limit a member uses.</summary>

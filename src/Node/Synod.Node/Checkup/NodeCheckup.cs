@@ -23,6 +23,9 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
     /// <summary>Returns the facts of the host: addresses, certificates and limits. It must not block.</summary>
     public Func<MemberFacts> HostFacts { get; set; } = static () => new MemberFacts();
 
+    /// <summary>Lets the host read its files now. It ends soon, even if the disk hangs.</summary>
+    public Func<Task> RenewHostFacts { get; set; } = static () => Task.CompletedTask;
+
     /// <summary>Returns the <see cref="MemberFacts.StateProblem"/>, or null. It must not block.</summary>
     public Func<string?> StateProblem { get; set; } = static () => null;
 
@@ -73,6 +76,26 @@ internal sealed class NodeCheckup(StoreContext context, StallWatch stalls, NodeH
         DamagedFiles = context.Journals.DamageFound,
         Unheard = [.. health.Silent.Now],
     };
+
+    /// <summary>The facts for the peers.</summary>
+    public MemberFacts ReportedFacts()
+    {
+        var own = OwnFacts();
+        if (!context.Board.Gate.IsOpen)
+        {
+            return own.BeforeGate();
+        }
+        var ofPeers = Members(own: null).SelectMany(static member => member.Facts?.ClientCertificates ?? []);
+        var now = context.Machine.Time.GetUtcNow();
+        return own with { ClientCertificates = ClientCertificateRules.ToReport(own.ClientCertificates, ofPeers, now) };
+    }
+
+    /// <summary>Whether this member could start and connect again with the files that it has at this moment.</summary>
+    public async Task<bool> CouldReturnAsync()
+    {
+        await RenewHostFacts();
+        return !Findings.Any(finding => finding.Member == health.Name && CheckRules.PreventsReturn(finding));
+    }
 
     /// <summary>Logs each clock that has become wrong, or right again. One thread at a time may call it.</summary>
     public void LogClocks()

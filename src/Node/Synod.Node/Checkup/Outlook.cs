@@ -20,7 +20,8 @@ internal sealed record Outlook(FreeRoom? Room, NextCertificate? Certificate)
             let facts = member.Facts
             where facts is not null && facts.CertificateEnd != DateTimeOffset.MaxValue
             select new NextCertificate(
-                member.Name, facts.CertificateName, facts.CertificateEnd, CheckRules.EndsSoon(facts, now));
+                member.Name, facts.CertificateName, facts.CertificateEnd,
+                CheckRules.EndsSoon(facts.CertificateEnd, now));
         return new(
             rooms.MinBy(static room => (double)room.FreeBytes / room.Bytes),
             certificates.MinBy(static certificate => certificate.End));

@@ -1,4 +1,5 @@
 using Synod.Engine.Proofs;
+using Synod.Node.Checkup;
 using Synod.Node.Logging;
 using Synod.Node.Machines;
 using Synod.Node.Stores;
@@ -22,10 +23,14 @@ internal enum DrainResult : byte
 
     /// <summary>The member is not connected, and was not asked.</summary>
     Down = 6,
+
+    /// <summary>Its files would keep it out of the cluster after a stop. It is sent only behind the gate.</summary>
+    CannotReturn = 7,
 }
 
 /// <summary>Drains this node (decision 0090). Its calls must not overlap.</summary>
-internal sealed class OwnDrain(StoreContext context, HostedStores stores, NodeProofs proofs, NodeHealth health)
+internal sealed class OwnDrain(
+    StoreContext context, HostedStores stores, NodeProofs proofs, NodeHealth health, NodeCheckup checkup)
 {
     private const int AttemptsMax = 4;
     private const int PauseMillisecondsMax = 1000;
@@ -62,6 +67,10 @@ internal sealed class OwnDrain(StoreContext context, HostedStores stores, NodePr
 
     private async Task<DrainResult> DrainAsync(CancellationToken stop)
     {
+        if (!await checkup.CouldReturnAsync())
+        {
+            return context.Board.Gate.IsOpen ? DrainResult.CannotReturn : DrainResult.Needed;
+        }
         if (!await ClaimAsync(stop))
         {
             return DrainResult.Needed;

@@ -15,7 +15,7 @@ namespace Synod.Node.Strength;
 /// <param name="Clock">Its clocks when it sent the report.</param>
 internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFacts Facts, ClockReading Clock)
 {
-    /// <summary>The most addresses, and the most limits, in a packet.</summary>
+    /// <summary>The most entries of each list in a packet.</summary>
     private const int ListedMax = 64;
 
     /// <summary>Longer times come from a faulty peer, and their sums could overflow.</summary>
@@ -25,16 +25,21 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
     public static ReportPacket? Read(ReadOnlyMemory<byte> packet)
     {
         var r = new ByteReader(packet);
-        var hasUpkeep = packet.Span is [_, (byte)MemberTopic.FactsWithUpkeep, ..];
-        if (!r.TryBegin(hasUpkeep ? MemberTopic.FactsWithUpkeep : MemberTopic.Facts))
+        var topic = packet.Span is [_, var second, ..] ? (MemberTopic)second : default;
+        if (topic is not (MemberTopic.Facts or MemberTopic.FactsWithUpkeep or MemberTopic.FactsWithSettings)
+            || !r.TryBegin(topic))
         {
             return null;
         }
         var clock = new ClockReading(Time(ref r), Time(ref r), Time(ref r), Time(ref r));
         var facts = ReadFacts(ref r);
-        if (hasUpkeep)
+        if (topic != MemberTopic.Facts)
         {
             facts = facts with { Upkeep = ReadUpkeep(ref r) };
+        }
+        if (topic == MemberTopic.FactsWithSettings)
+        {
+            facts = WithSettings(facts, ref r);
         }
         List<CopyReport> copies = [];
         while (!r.IsAtEnd && copies.Count < SharedLinks.GroupsMax)
@@ -47,19 +52,60 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
     public ReadOnlyMemory<byte> Write()
     {
         var writer = new ByteWriter(512);
-        var hasUpkeep = Facts.Upkeep != UpkeepFacts.None;
-        writer.Begin(hasUpkeep ? MemberTopic.FactsWithUpkeep : MemberTopic.Facts);
+        var topic = Facts.NeedsGate ? MemberTopic.FactsWithSettings
+            : Facts.Upkeep != UpkeepFacts.None ? MemberTopic.FactsWithUpkeep
+            : MemberTopic.Facts;
+        writer.Begin(topic);
         Array.ForEach([Clock.Wall, Clock.SentAt, Clock.Echo, Clock.EchoHeld], time => Write(writer, time));
         Write(writer, Facts);
-        if (hasUpkeep)
+        if (topic != MemberTopic.Facts)
         {
             Write(writer, Facts.Upkeep);
+        }
+        if (topic == MemberTopic.FactsWithSettings)
+        {
+            WriteSettings(writer, Facts);
         }
         foreach (var copy in Copies)
         {
             WriteCopy(writer, copy);
         }
         return writer.Memory;
+    }
+
+    private static MemberFacts WithSettings(MemberFacts facts, ref ByteReader r)
+    {
+        var next = new NextStart(r.Text(), r.Text());
+        List<SharedSetting> settings = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            settings.Add(new SharedSetting(r.Text(), r.Text()));
+        }
+        List<ClientCertificate> certificates = [];
+        for (var left = r.U8(); left > 0; left--)
+        {
+            certificates.Add(new ClientCertificate(r.Text(), DateTimeOffset.UnixEpoch + Time(ref r), r.Flag()));
+        }
+        return facts with { NextStart = next, SharedSettings = settings, ClientCertificates = certificates };
+    }
+
+    private static void WriteSettings(ByteWriter writer, MemberFacts facts)
+    {
+        Write(writer, facts.NextStart.Changed);
+        Write(writer, facts.NextStart.Problem);
+        writer.U8((byte)Math.Min(facts.SharedSettings.Count, ListedMax));
+        foreach (var setting in facts.SharedSettings.Take(ListedMax))
+        {
+            Write(writer, setting.Name);
+            Write(writer, setting.Value);
+        }
+        writer.U8((byte)Math.Min(facts.ClientCertificates.Count, ListedMax));
+        foreach (var certificate in facts.ClientCertificates.Take(ListedMax))
+        {
+            Write(writer, certificate.Name);
+            Write(writer, certificate.End - DateTimeOffset.UnixEpoch);
+            writer.Flag(certificate.IsConnected);
+        }
     }
 
     private static UpkeepFacts ReadUpkeep(ref ByteReader r) => new()

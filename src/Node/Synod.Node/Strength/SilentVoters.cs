@@ -4,7 +4,7 @@ using Synod.Paxos;
 
 namespace Synod.Node.Strength;
 
-/// <summary>Knows since when this node has not heard a voter, and whether a peer does. Any thread may read it.</summary>
+/// <summary>Knows since when a voter is silent here, and whether a peer hears it. Any thread may read it.</summary>
 internal sealed class SilentVoters(StoreContext context)
 {
     private volatile ImmutableDictionary<NodeId, Instant> _since = [];

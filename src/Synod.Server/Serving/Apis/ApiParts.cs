@@ -1,6 +1,7 @@
 using Synod.Blobs;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Node.Checkup;
 using Synod.Node.Stores.Groups;
 using Synod.Node.Stores.Registers;
 
@@ -33,6 +34,9 @@ internal sealed record ApiParts(IReadOnlyList<string> Urls)
 
     public BlobOptions? Blobs { get; init; }
 
+    /// <summary>Its settings that must be equal on all members that serve it.</summary>
+    public IReadOnlyList<SharedSetting> Shared { get; init; } = [];
+
     public NodeHostOptions AddTo(NodeHostOptions node)
     {
         var before = node.Standby;
@@ -48,6 +52,7 @@ internal sealed record ApiParts(IReadOnlyList<string> Urls)
         return Urls.Count == 0 ? node : node with
         {
             OtherApiUrls = [.. node.OtherApiUrls, .. Urls],
+            SharedApiSettings = [.. node.SharedApiSettings, .. Shared],
             Groups = [.. node.Groups, .. Groups],
             Registers = Registers ?? node.Registers,
             Blobs = Blobs ?? node.Blobs,

@@ -2,6 +2,7 @@ using Synod.Api.S3;
 using Synod.Blobs;
 using Synod.Blobs.Placement;
 using Synod.Hosting;
+using Synod.Node.Checkup;
 
 namespace Synod.Server.Serving.Apis;
 
@@ -64,9 +65,18 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
     {
         var (domains, isKeysOnly) = (ReadDomains(settings), settings.ReadTruth(KeysOnly, false));
         var interval = settings.ReadInterval(CollectInterval, new BlobOptions().CollectInterval);
+        var names = domains.Distinct().Order(StringComparer.OrdinalIgnoreCase);
+        var placement = ReadPlacement(settings);
         return new(urls)
         {
-            Blobs = new BlobOptions { CollectInterval = interval, Placement = ReadPlacement(settings) },
+            Shared =
+            [
+                new(Domains, string.Join(',', names.DefaultIfEmpty("none"))),
+                .. placement.Copies == ContentCopies.Unset
+                    ? Array.Empty<SharedSetting>()
+                    : [new(Copies, placement.Copies == ContentCopies.Three ? "3" : "all")],
+            ],
+            Blobs = new BlobOptions { CollectInterval = interval, Placement = placement },
             Http = node => new S3Api(node, urls, node.Http.Loggers, isKeysOnly) { Domains = domains },
         };
     }

@@ -1,6 +1,7 @@
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
+using Synod.Hosting.Checkup;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
 
@@ -76,6 +77,11 @@ internal sealed class ZeoDescriptor() : ApiDescriptor("zeo", "zeo", 8100)
         var databases = ReadDatabases(settings);
         return new(urls)
         {
+            Shared =
+            [
+                new(Storages, string.Join(',', databases.Select(static database => database.Name))),
+                new(PackGc, SharedSettings.TextOf(databases[0].RemovesUnreachable)),
+            ],
             Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
             GroupOf = static (number, name) => ZeoDatabase.OfGroup(name)?.GroupOf(number),
             Connections = node => new ZeoApi(node, databases, urls, node.Http.Loggers),

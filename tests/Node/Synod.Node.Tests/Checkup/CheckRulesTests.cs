@@ -42,6 +42,8 @@ public sealed class CheckRulesTests
     [InlineData("memory", "the store registers")]
     [InlineData("connections", "(90 of 100)")]
     [InlineData("backup_room", "only 0 of the 28 backups")]
+    [InlineData("restart_due", "log-level")]
+    [InlineData("settings_refused", "could not return after a stop: a typo")]
     [InlineData("open_files", "(1000 of 1024)")]
     public void A_fact_that_would_hurt_is_listed_with_its_member(string check, string words)
     {
@@ -59,6 +61,8 @@ public sealed class CheckRulesTests
             "memory" => SoundFacts with { Limits = [new(LimitKind.StoreMemory, 9, 10, "registers")] },
             "connections" => SoundFacts with { Limits = [new(LimitKind.Connections, 90, 100)] },
             "backup_room" => SoundFacts with { Limits = [new(LimitKind.Backups, 28, 0), new(LimitKind.Backups, 9, 9)] },
+            "restart_due" => SoundFacts with { NextStart = new("log-level", "") },
+            "settings_refused" => SoundFacts with { NextStart = new("log-level", "a typo") },
             _ => SoundFacts with { Limits = [new(LimitKind.OpenFiles, 1000, 1024)] },
         };
         AssertOnly(ClusterWith(Sound with { Facts = facts }), check, "n3", words);
@@ -74,6 +78,35 @@ public sealed class CheckRulesTests
     [Fact]
     public void Mixed_versions_are_listed_with_their_members() =>
         AssertOnly(ClusterWith(Sound with { Version = "2" }), "versions", "", "1 on n1, n2; 2 on n3");
+
+    [Fact]
+    public void A_setting_is_compared_among_the_members_that_have_it()
+    {
+        CheckedMember With(string name, params SharedSetting[] all) =>
+            new(name, SoundFacts with { SharedSettings = all });
+        SharedSetting[] usual = [new("insecure", "false"), new("zeo-storages", "1")];
+
+        AssertOnly(
+            new(Now, [With("n1", usual), With("n2", usual), With("n3", new SharedSetting("insecure", "true"))]),
+            "settings_differ", "", "--insecure: false on n1, n2; true on n3");
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void A_renewed_certificate_ends_the_finding_of_all_members_unless_the_old_one_is_connected(
+        bool isConnected, int count)
+    {
+        ClientCertificate[] old = [new("shop", Now.AddDays(2), isConnected)];
+        ClientCertificate[] renewed = [new("other", Now.AddDays(90), true), new("shop", Now.AddDays(90), true)];
+        var reported = ClientCertificateRules.ToReport(renewed, old, Now);
+
+        Assert.Equal([renewed[1]], reported);
+        Assert.Equal(count, ClientCertificateRules.Findings([.. old, .. reported], Now).Count());
+        AssertOnly(
+            ClusterWith(Sound with { Facts = SoundFacts with { ClientCertificates = old } }),
+            "client_certificate_ends", "", "shop ends on 2030-01-03");
+    }
 
     [Fact]
     public void An_alarm_is_listed() =>

@@ -30,6 +30,9 @@ public sealed class ReportPacketTests
                 AuthorityKeyFile = "e",
                 LostKeys = "f",
             },
+            SharedSettings = [new("insecure", "true")],
+            NextStart = new("g", "h"),
+            ClientCertificates = [new("root", DateTimeOffset.UnixEpoch.AddDays(1), true)],
             Limits = [new(LimitKind.StoreMemory, 3, 4, "keys")],
         },
         new ClockReading(TimeSpan.FromDays(20_000), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(6), default));
@@ -41,6 +44,10 @@ public sealed class ReportPacketTests
     [Fact]
     public void A_report_without_upkeep_has_the_shorter_topic() =>
         Assert.Equal(9, (Whole with { Facts = new() }).Write().Span[1]);
+
+    [Fact]
+    public void Before_the_gate_a_report_has_the_topic_of_the_last_release() =>
+        Assert.Equal(11, (Whole with { Facts = Whole.Facts.BeforeGate() }).Write().Span[1]);
 
     /// <summary>An exception would stop the thread of the links, or that of the reports.</summary>
     [Fact]

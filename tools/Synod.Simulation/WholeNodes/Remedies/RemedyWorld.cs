@@ -7,8 +7,8 @@ using Synod.Simulation.WholeNodes.Operators;
 namespace Synod.Simulation.WholeNodes.Remedies;
 
 /// <summary>
-/// Links are cut and members stop, while an <see cref="ObedientOperator"/> follows <c>synod check</c>. The founders keep
-/// the flag that founds, so there is always a reason for a restart. The judges look at the real network.
+/// Links are cut and members stop, while an <see cref="ObedientOperator"/> follows <c>synod check</c>. The founders
+/// keep the flag that founds, so there is always a reason for a restart. The judges look at the real network.
 /// </summary>
 internal sealed class RemedyWorld
 {
