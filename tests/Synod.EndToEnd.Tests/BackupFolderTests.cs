@@ -1,5 +1,4 @@
 using Synod.EndToEnd.Tests.Disks;
-using Xunit.Abstractions;
 
 namespace Synod.EndToEnd.Tests;
 

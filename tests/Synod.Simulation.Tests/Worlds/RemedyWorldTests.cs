@@ -1,6 +1,5 @@
 using Synod.Simulation.WholeNodes.Remedies;
 using Synod.Simulator.Catalog;
-using Xunit.Abstractions;
 
 namespace Synod.Simulation.Tests;
 
