@@ -65,7 +65,10 @@ internal sealed class S3Descriptor() : ApiDescriptor("s3", "http", 9000)
     {
         var (domains, isKeysOnly) = (ReadDomains(settings), settings.ReadTruth(KeysOnly, false));
         var interval = settings.ReadInterval(CollectInterval, new BlobOptions().CollectInterval);
-        var names = domains.Distinct().Order(StringComparer.OrdinalIgnoreCase);
+        // A member can also list names of its own machine, as the chart's members do.
+        var own = $"{settings.ReadText(ServeSettings.Name)}.";
+        var names = domains.Where(name => !name.StartsWith(own, StringComparison.OrdinalIgnoreCase)).Distinct()
+            .Order(StringComparer.OrdinalIgnoreCase);
         var placement = ReadPlacement(settings);
         return new(urls)
         {
