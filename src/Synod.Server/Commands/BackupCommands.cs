@@ -99,6 +99,7 @@ internal static class BackupCommands
         command.SetAction(async (parsed, cancellation) =>
         {
             var (node, path) = (options.ReadNode(parsed), UserPath.Resolve(parsed.GetRequiredValue(file)));
+            using var owner = new DirectoryOwner(node.DataDirectory);
             var summary = await ReadAsync(parsed, path, "nothing was restored", (stream, line) =>
             {
                 var (verified, last) = (0L, 0L);

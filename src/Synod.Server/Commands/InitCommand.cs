@@ -31,6 +31,7 @@ internal static class InitCommand
         command.SetAction(parsed =>
         {
             var node = options.ReadNode(parsed);
+            using var owner = new DirectoryOwner(node.DataDirectory);
             Prepare(node);
             CommandAudit.Done(parsed, node.Name, "init", AuditObject.Of("directory", node.DataDirectory));
             var founders = string.Join(", ", node.InitialCluster.Select(static member => member.Name));

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Synod.Engine.Membership;
 using Synod.Hosting;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Backup;
@@ -18,8 +17,8 @@ internal static class RecoverCommand
 {
     private const string Examples = """
         Examples:
-          synod recover --from-node /var/lib/synod --peer-url http://10.0.0.1:2380
-          synod recover --from-node /var/lib/synod --peer-url http://10.0.0.1:2380 --yes
+          synod recover --from-node /var/lib/synod
+          synod recover --from-node /var/lib/synod --yes
 
         Of several survivors, take the voter with the highest INDEX in synod status. Stop it first.
         """;
@@ -52,7 +51,7 @@ internal static class RecoverCommand
         };
         var peerUrl = new Option<string>("--peer-url")
         {
-            Description = "Where new members will reach it. The default is its address in the stored member list.",
+            Description = "Where new members will reach it. The default is the address that it had.",
             HelpName = "URL",
         };
         var yes = new Option<bool>("--yes") { Description = "Do it. Without this, only the consequences are printed." };
@@ -79,8 +78,9 @@ internal static class RecoverCommand
         var output = parsed.InvocationConfiguration.Output;
         try
         {
+            using var owner = new DirectoryOwner(path);
             using var survivor = new Survivor(new LocalMachine(), path);
-            var (name, url) = (survivor.Record.Name, UrlOf(survivor.Record, peerUrl));
+            var (name, url) = (survivor.Record.Name, UrlOf(survivor, peerUrl));
             if (!acceptsIncomplete && survivor.MayBeIncomplete)
             {
                 throw new DirectoryRefusedException(
@@ -119,12 +119,20 @@ internal static class RecoverCommand
         }
     }
 
-    private static string UrlOf(DirectoryRecord record, string? given)
+    private static string UrlOf(Survivor survivor, string? given)
     {
-        var text = given ?? MemberListCodec.Read(record.MemberList)?.Find(record.Node)?.PeerUrl
-            ?? throw new UserErrorException([$"--peer-url is needed: the address of {record.Name} in --initial-cluster"]);
-        return NodeUrl.TryParsePeer(text, out var url, out var problem)
-            ? url.ToString()
-            : throw new UserErrorException([$"--peer-url: {problem}"]);
+        var (name, former) = (survivor.Record.Name, survivor.PeerUrl);
+        var text = given ?? former
+            ?? throw new UserErrorException([$"--peer-url is needed: the address of {name} in --initial-cluster"]);
+        if (!NodeUrl.TryParsePeer(text, out var url, out var problem))
+        {
+            throw new UserErrorException([$"--peer-url: {problem}"]);
+        }
+        if (former?.StartsWith("https:", StringComparison.Ordinal) == true && !url.IsTls)
+        {
+            throw new UserErrorException(
+                [$"--peer-url: {name} uses TLS at {former}, but {url} does not; write https:, or leave it out"]);
+        }
+        return url.ToString();
     }
 }

@@ -66,12 +66,14 @@ internal static class ServeCommand
             || ServeSettings.All.Find(name) is not null || name == ServeSettings.ConfigFile.Name;
     }
 
-    private static Task<int> RunAsync(Func<SettingSources> gather, bool stopsWithStandardInput)
+    private static async Task<int> RunAsync(Func<SettingSources> gather, bool stopsWithStandardInput)
     {
         var sources = gather();
         var read = ServeOptionsReader.Read(sources, out var errors) ?? throw new UserErrorException(errors);
         var node = read.Node with { ReadNextStart = new SettingsWatch(sources, read, gather).Read };
-        return NodeProcess.RunAsync(
-            read with { Node = node, StopsWithStandardInput = stopsWithStandardInput }, sources.UnknownVariables);
+        using var owner = new DirectoryOwner(node.DataDirectory);
+        return await NodeProcess.RunAsync(
+            read with { Node = node, StopsWithStandardInput = stopsWithStandardInput }, sources.UnknownVariables)
+            .ConfigureAwait(false);
     }
 }

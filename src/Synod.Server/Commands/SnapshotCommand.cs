@@ -106,6 +106,7 @@ internal static class SnapshotCommand
                 throw new UserErrorException(["--mark-compacted needs a --bump-revision above 0"]);
             }
             var node = options.ReadNode(parsed);
+            using var owner = new DirectoryOwner(node.DataDirectory);
             var snapshot = ArchiveFile.Read(
                 parsed.GetRequiredValue(file), parsed.GetValue(ignoreHash) ? HashRule.Ignored : HashRule.Required,
                 state => BackupFile.RestoreKeys(state, node, options.BumpOf(parsed)));

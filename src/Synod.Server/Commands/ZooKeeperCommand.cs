@@ -40,6 +40,7 @@ internal static class ZooKeeperCommand
         import.SetAction(parsed =>
         {
             var (node, output) = (options.ReadNode(parsed), parsed.InvocationConfiguration.Output);
+            using var owner = new DirectoryOwner(node.DataDirectory);
             var summary = ZooKeeperFiles.Import(
                 parsed.GetRequiredValue(directories).Select(UserPath.Resolve), node,
                 options.BumpOf(parsed) ?? BackupFile.SkippedRevisionsDefault, parsed.GetValue(allowsMissing));

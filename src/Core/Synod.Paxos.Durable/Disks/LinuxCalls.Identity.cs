@@ -53,6 +53,28 @@ internal static partial class LinuxCalls
             && (MemoryMarshal.Cast<ulong, ushort>(fields)[Mode] & TypeBits) != Regular;
     }
 
+    /// <summary>The owner of a path, or of a link itself; null if it cannot be examined.</summary>
+    internal static (uint User, uint Group)? OwnerOf(string path, bool followsLink)
+    {
+        // These are the places of stx_uid and stx_gid among numbers of four bytes, their mask, and AT_SYMLINK_NOFOLLOW.
+        const int User = 5, Group = 6, OwnerFields = 0x18, NoFollow = 0x100;
+        Span<ulong> fields = stackalloc ulong[StatusFields];
+        var numbers = MemoryMarshal.Cast<ulong, uint>(fields);
+        return s_statx is { } statx
+            && syscall(statx, WorkingDirectory, path, followsLink ? 0 : NoFollow, OwnerFields, fields) == 0
+                ? (numbers[User], numbers[Group])
+                : null;
+    }
+
+    /// <summary>Changes a link itself, and not its target.</summary>
+    internal static void SetOwner(string path, (uint User, uint Group) owner)
+    {
+        if (lchown(path, owner.User, owner.Group) != 0)
+        {
+            throw Failed($"lchown of {path}");
+        }
+    }
+
     /// <summary>The file system of a path; null if it cannot be examined.</summary>
     internal static ulong? DeviceOf(string path)
     {
@@ -81,5 +103,8 @@ internal static partial class LinuxCalls
     [LibraryImport(C, StringMarshalling = StringMarshalling.Utf8)]
     private static partial nint syscall(
         nint number, nint directory, string path, nint flags, nuint wanted, Span<ulong> fields);
+
+    [LibraryImport(C, SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int lchown(string path, uint user, uint group);
 #pragma warning restore IDE1006, SYSLIB1092
 }

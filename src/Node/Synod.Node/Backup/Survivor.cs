@@ -33,6 +33,9 @@ internal sealed class Survivor : IDisposable
 
     public DirectoryRecord Record => _logs[0].Record;
 
+    /// <inheritdoc cref="FounderNote.PeerUrlIn"/>
+    public string? PeerUrl => FounderNote.PeerUrlIn(_machine.Files, _locks[0].Path, Record);
+
     /// <inheritdoc cref="QuorumRecovery.MayBeIncomplete"/>
     public bool MayBeIncomplete => _logs.Exists(static log => QuorumRecovery.MayBeIncomplete(log.Record));
 

@@ -16,8 +16,15 @@ internal sealed class FounderNote(NodeSetup setup, DirectoryRecord record)
     public const string Remedy = "If the machines have new addresses, bring the old ones back, and move one member at "
         + "a time with synod member update. Or stop all, run synod recover on the newest one, and add the others again.";
 
+    private const string FileName = "initial-cluster";
+
     private readonly IFileSystem _files = setup.Machine.Files;
-    private readonly string _path = Path.Combine(setup.Settings.DataDirectory, "initial-cluster");
+    private readonly string _path = Path.Combine(setup.Settings.DataDirectory, FileName);
+
+    /// <summary>The peer URL of a stopped member, by its stored list or else by the note; null without both.</summary>
+    public static string? PeerUrlIn(IFileSystem files, string directory, DirectoryRecord record) =>
+        MemberListCodec.Read(record.MemberList)?.Find(record.Node)?.PeerUrl
+        ?? Read(files, Path.Combine(directory, FileName))?.Find(each => each.Name == record.Name)?.PeerUrl.ToString();
 
     /// <summary>Whether the directory is that of a cluster of one, whose peer address may have changed.</summary>
     public bool IsLoneMember() => record.Members.Count == 1 && setup.Settings.InitialCluster.Count == 1
@@ -77,10 +84,12 @@ internal sealed class FounderNote(NodeSetup setup, DirectoryRecord record)
     private bool HasSameToken(List<ClusterMember> first) =>
         (setup.Settings with { InitialCluster = first }).ClusterId == record.ClusterId;
 
+    private List<ClusterMember>? Read() => Read(_files, _path);
+
     /// <summary>Null if the note is missing or incomplete.</summary>
-    private List<ClusterMember>? Read()
+    private static List<ClusterMember>? Read(IFileSystem files, string path)
     {
-        if (_files.IsInMemory || _files.ReadAll(_path) is not [.. var line, (byte)'\n'])
+        if (files.IsInMemory || files.ReadAll(path) is not [.. var line, (byte)'\n'])
         {
             return null;
         }
