@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Synod.Contracts.Frames;
+using Synod.Primitives.Network;
 using Synod.Transport.Handshakes;
 using Synod.Transport.Links;
 using Synod.Transport.Tls;
@@ -48,9 +49,7 @@ internal static class TcpInquiry
 
         async Task<HandshakeRead> ExchangeAsync(IPEndPoint[] endPoints, TlsEndpoint? certificates)
         {
-            using var raw = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await raw.ConnectAsync([.. endPoints.Select(static each => each.Address)], address.Port, cancellation)
-                .ConfigureAwait(false);
+            using var raw = await Connector.ConnectAsync(endPoints, cancellation).ConfigureAwait(false);
             using var socket = await PeerSocket.OpenAsync(raw, address, certificates, cancellation)
                 .ConfigureAwait(false);
             await HandshakeStream.WriteAsync(socket, HandshakeCodec.WriteInquiry(body), cancellation)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Synod.Primitives.Network;
 using Synod.Protocol.ZeroMq;
 
 namespace Synod.Client.ZeroMq;
@@ -127,7 +128,7 @@ internal sealed class ZeroMqConnection : IDisposable
         }
     }
 
-    private static async Task<Socket> ConnectAsync(string server, CancellationToken cancelled)
+    private static Task<Socket> ConnectAsync(string server, CancellationToken cancelled)
     {
         var isFile = server.StartsWith(FileScheme, StringComparison.Ordinal);
         EndPoint endpoint = isFile ? new UnixDomainSocketEndPoint(server[FileScheme.Length..])
@@ -135,18 +136,6 @@ internal sealed class ZeroMqConnection : IDisposable
                 && uri.Port > 0 ? new DnsEndPoint(uri.DnsSafeHost, uri.Port)
             : throw new ArgumentException(
                 $"'{server}' is not an address; write it like tcp://127.0.0.1:5555", nameof(server));
-        var socket = isFile
-            ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-            : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(endpoint, cancelled).ConfigureAwait(false);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        return Connector.ConnectAsync(endpoint, cancelled);
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Http.Headers;
 using System.Text;
 using Synod.Client.Etcd;
+using Synod.Primitives.Network;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
@@ -109,8 +110,13 @@ internal static class AccessKeyCommand
     private static async Task<string> SendAsync(
         HttpRequestMessage request, ClientCredentials login, CancellationToken cancellation)
     {
-        using var handler =
-            new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = login.TlsOptions() };
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            AllowAutoRedirect = false,
+            ConnectCallback = Connector.ConnectHttpAsync,
+            SslOptions = login.TlsOptions(),
+        };
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = AnswerBytesMax };
         request.Headers.Authorization = login.User.Length == 0 ? null : new AuthenticationHeaderValue(
             "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.User}:{login.Password}")));

@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using MessagePack;
 using Synod.Hosting.Cluster;
 using Synod.Objects.Client.Remote;
+using Synod.Primitives.Network;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.ObjectFiles;
@@ -46,13 +47,10 @@ internal sealed class ZeoClient : IDisposable
     /// <exception cref="ZeoErrorException">The node does not have the database.</exception>
     public ZeoClient(EndPoint address, string storage, bool isReadOnly, SslClientAuthenticationOptions? tls)
     {
-        _socket = address is UnixDomainSocketEndPoint
-            ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-            : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             using var timeout = new CancellationTokenSource(ConnectTimeout);
-            _socket.ConnectAsync(address, timeout.Token).AsTask().GetAwaiter().GetResult();
+            _socket = Connector.ConnectAsync(address, timeout.Token).GetAwaiter().GetResult();
             _network = new NetworkStream(_socket)
             {
                 ReadTimeout = (int)ConnectTimeout.TotalMilliseconds,
@@ -79,7 +77,7 @@ internal sealed class ZeoClient : IDisposable
         }
         catch (Exception e)
         {
-            _socket.Dispose();
+            _socket?.Dispose();
             if (e is SocketException or OperationCanceledException or IOException or AuthenticationException)
             {
                 throw new TransferInterruptedException(e.GetBaseException().Message);

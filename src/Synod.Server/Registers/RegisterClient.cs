@@ -112,6 +112,7 @@ internal sealed class RegisterClient : IAsyncDisposable
             EndPoints = { EndpointText.Parse(endpoint, "redis", PortDefault) },
             Ssl = credentials.RequiresTls || EndpointText.IsTls(endpoint, "redis"),
             SslClientAuthenticationOptions = credentials.TlsOptions,
+            Tunnel = new AnyAddress(connectTimeout),
             User = credentials.User,
             Password = credentials.Password,
             TieBreaker = "", // The library would read a key that the user may not read.

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Grpc.Core;
+using Synod.Primitives.Network;
 using Synod.Protocol.Etcd;
 
 namespace Synod.Client.Etcd;
@@ -301,6 +302,7 @@ internal sealed class EtcdClient : IDisposable
     {
         UseProxy = false,
         AllowAutoRedirect = false,
+        ConnectCallback = Connector.ConnectHttpAsync,
         SslOptions = _credentials.TlsOptions(),
         // The time includes the TLS handshake, which is slow on a busy machine.
         ConnectTimeout = _credentials.RequiresTls && timeout / 2 > ConnectTimeout ? timeout / 2 : ConnectTimeout,

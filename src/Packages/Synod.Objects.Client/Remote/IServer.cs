@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.IO.Pipelines;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Synod.Primitives.Network;
 
 namespace Synod.Objects.Client.Remote;
 
@@ -39,10 +41,9 @@ internal sealed record TcpServer(string Host, int Port) : IServer
     /// <inheritdoc/>
     public async Task<Link> ConnectAsync(CancellationToken cancellationToken)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await Connector.ConnectAsync(new DnsEndPoint(Host, Port), cancellationToken).ConfigureAwait(false);
         try
         {
-            await socket.ConnectAsync(Host, Port, cancellationToken).ConfigureAwait(false);
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             stream = Tls is null ? stream : await SecureAsync(stream, Tls(), cancellationToken).ConfigureAwait(false);
             return new Link(PipeReader.Create(stream), PipeWriter.Create(stream), stream);
