@@ -22,7 +22,19 @@ internal enum RunEnd : byte
 /// <summary>The guard's only message. It is sent when no process of the command is left.</summary>
 /// <param name="End">How the run has ended.</param>
 /// <param name="Code">The exit code, or the system's error if the command has not started.</param>
-internal readonly record struct GuardReport(RunEnd End, int Code = 0);
+/// <param name="LeftBehind">Names the processes that outlived the command, and were ended; empty without any.</param>
+internal readonly record struct GuardReport(RunEnd End, int Code = 0, string LeftBehind = "")
+{
+    /// <summary>The report must fit into its pipe, which the holder reads only after the guard's end.</summary>
+    private const int NamedMax = 5;
+
+    public static string NamesOf(List<ProcessEntry> processes)
+    {
+        var named = processes.Take(NamedMax).Select(static each =>
+            $"{string.Concat(each.Name.Select(static c => char.IsControl(c) ? '?' : c))} (process {each.Id})");
+        return string.Join(", ", named) + (processes.Count > NamedMax ? $" and {processes.Count - NamedMax} more" : "");
+    }
+}
 
 /// <summary>
 /// The earliest end of the lease, on both clocks of <see cref="LeaseStart"/>. It is a moment and not a duration,

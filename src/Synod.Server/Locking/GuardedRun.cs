@@ -8,6 +8,9 @@ namespace Synod.Server.Locking;
 /// <summary>The holder's side of a run: it starts the <see cref="LockGuard"/>, and reports each renewal.</summary>
 internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSignals signals)
 {
+    /// <summary>The guard writes its report at once, and it is shorter than this.</summary>
+    private const int NamesBytesMax = 1024;
+
     /// <summary>A shell can start children before it becomes this process.</summary>
     private readonly List<int> _inherited = ProcessTree.Collect(watched: 0).HasChildren
         ? ProcessTree.Descendants().ConvertAll(static process => process.Id)
@@ -32,7 +35,10 @@ internal sealed class GuardedRun(LockOptions options, Ownership held, PendingSig
         }
         if (reports.ReadByte() is >= 0 and var end)
         {
-            return new((RunEnd)end, reports.ReadByte());
+            var code = reports.ReadByte();
+            var names = new byte[NamesBytesMax];
+            var count = reports.Read(names);
+            return new((RunEnd)end, code, Encoding.UTF8.GetString(names, 0, count));
         }
         while (ProcessTree.Descendants(_inherited) is [_, ..] orphans)
         {

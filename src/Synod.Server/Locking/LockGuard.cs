@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.IO.Pipes;
+using System.Text;
 
 namespace Synod.Server.Locking;
 
@@ -34,7 +35,7 @@ internal sealed class LockGuard(GuardStart start)
             var guard = new LockGuard(GuardStart.Read(orders));
             new Thread(() => guard.Listen(orders)) { IsBackground = true }.Start();
             var report = guard.RunCommand();
-            reports.Write([(byte)report.End, (byte)report.Code]);
+            reports.Write([(byte)report.End, (byte)report.Code, .. Encoding.UTF8.GetBytes(report.LeftBehind)]);
             return 0;
         }
         catch (IOException)
@@ -66,6 +67,7 @@ internal sealed class LockGuard(GuardStart start)
     private GuardReport Watch(int command, ProcessTies ties)
     {
         int? exitCode = null;
+        string? leftBehind = null;
         while (true)
         {
             var children = ProcessTree.Collect(command);
@@ -74,7 +76,11 @@ internal sealed class LockGuard(GuardStart start)
             var stop = _rule.Turn(Stopwatch.GetElapsedTime(0), _end.Rest, isHeld, hasExited: exitCode is not null);
             if (!children.HasChildren)
             {
-                return new(_rule.IsInterrupted ? RunEnd.Lost : RunEnd.Exited, exitCode!.Value);
+                return new(_rule.IsInterrupted ? RunEnd.Lost : RunEnd.Exited, exitCode!.Value, leftBehind ?? "");
+            }
+            if (stop is Signals.Terminate && exitCode is not null)
+            {
+                leftBehind = GuardReport.NamesOf(ProcessTree.Descendants());
             }
             if (stop == Signals.Kill)
             {

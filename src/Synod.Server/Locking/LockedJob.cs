@@ -111,6 +111,9 @@ internal sealed class LockedJob(SynodClient client, LockOptions options, TextWri
 
     private int Explain(GuardReport report) => report.End switch
     {
+        RunEnd.Exited when report.LeftBehind.Length > 0 => Fail(
+            report.Code,
+            $"ended what the command had left running: {report.LeftBehind}. Start a daemon through systemctl instead"),
         RunEnd.Exited => report.Code,
         RunEnd.Lost => Fail(LockExit.Lost, $"the lock {options.Name} was lost, so the command was ended"),
         RunEnd.LostBeforeStart => Fail(LockExit.Failed, $"the lock {options.Name} was lost before the command started"),

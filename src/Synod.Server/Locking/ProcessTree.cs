@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Synod.Server.Locking;
 
 /// <summary>A process, as <c>/proc</c> shows it.</summary>
-internal sealed record ProcessEntry(int Id, int Parent, int Group, bool HasTerminal, bool IsInForeground);
+internal sealed record ProcessEntry(int Id, string Name, int Parent, int Group, bool HasTerminal, bool IsInForeground);
 
 /// <summary>The processes below this one, on Linux.</summary>
 internal static partial class ProcessTree
@@ -91,9 +91,10 @@ internal static partial class ProcessTree
         {
             var text = File.ReadAllText($"/proc/{id}/stat");
             // The name comes first, in parentheses, and can contain any character.
-            return text[(text.LastIndexOf(')') + 1)..].Split(' ', 8)
+            var (start, end) = (text.IndexOf('(', StringComparison.Ordinal) + 1, text.LastIndexOf(')'));
+            return text[(end + 1)..].Split(' ', 8)
                 is [_, _, var parent, var group, _, var terminal, var foreground, _]
-                ? new(id, Number(parent), Number(group), terminal != "0", foreground == group)
+                ? new(id, text[start..end], Number(parent), Number(group), terminal != "0", foreground == group)
                 : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

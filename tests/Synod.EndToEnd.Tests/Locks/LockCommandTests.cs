@@ -63,6 +63,11 @@ public sealed class LockCommandTests(ITestOutputHelper output) : IAsyncLifetime
             "alone");
 
     [Fact]
+    public Task A_daemon_that_is_ended_after_its_command_is_named() => ExpectAsync(
+        """lock job -- sh -c '(setsid sleep 100 &); exit 3' 2>&1 | sed 's/(process [0-9]*).*//'""",
+        "synod: ended what the command had left running: sleep \nexit 3");
+
+    [Fact]
     public Task A_holder_that_is_cut_off_asks_the_command_to_end() => ExpectAsync(
         $"""hold "$polite" 30s; kill -STOP {_cluster.Nodes[0].ProcessId}; wait $holder; echo $?""", "asked\n124");
 
