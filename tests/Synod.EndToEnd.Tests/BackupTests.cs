@@ -244,6 +244,9 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         await RestoreAsync(cluster, node => ["restore", files[node.Name == "n1" ? 0 : 1]]);
 
         await cluster.Nodes[0].WaitForLineAsync("it began with a snapshot of slot");
+        await TestCluster.WaitAsync("the status names the reason", async () =>
+            (await SynodAsync("status", "--endpoints", cluster.Endpoints)).Error
+                .Contains("Restore all of them from the same file", StringComparison.Ordinal));
         Assert.DoesNotMatch("^(one|two)$", await _stores.RedisAsync(cluster.Nodes[0], "get", "register"));
     }
 

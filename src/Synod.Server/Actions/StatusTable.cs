@@ -16,6 +16,7 @@ internal sealed class StatusTable(
     IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, TextWriter output, TextWriter error)
 {
     private const string Connected = "connected";
+    private const string Starting = "starting";
 
     /// <summary>The others can elect a new leader while the command waits for a frozen one.</summary>
     private static readonly TimeSpan OutdatedAfter = TimeSpan.FromSeconds(3);
@@ -161,7 +162,10 @@ internal sealed class StatusTable(
                 var page = await state.ConfigureAwait(false);
                 return new Row(endpoint, null, FailureText.Of(exception))
                 {
-                    State = exception.Status == Grpc.Core.StatusCode.DeadlineExceeded ? page : null,
+                    // Before its first start has ended, a member can have no users, and so refuses the status.
+                    State = exception.Status == Grpc.Core.StatusCode.DeadlineExceeded || page?.Phase == Starting
+                        ? page
+                        : null,
                     Identity = await identity.ConfigureAwait(false),
                 };
             }
@@ -179,9 +183,10 @@ internal sealed class StatusTable(
         {
             lines.Add(row.Status is { } status ? Cells(row, status)
                 : row.Heard is var (id, role) ? [row.Address, id, row.Name, "-", "-", role, "-", "-", "-", Connected]
-                : row.State is { } state ? [row.Address, "", row.Name, "-", "-", "stalled", "-", "-", "-", state.Phase]
+                : row.State is { Phase: var phase }
+                    ? [row.Address, "", row.Name, "-", "-", RoleOf(phase), "-", "-", "-", phase]
                 : JudgeOf(rows)?.CauseOf(row.Name) is { } cause
-                    ? [row.Address, "", row.Name, "-", "-", "starting", "-", "-", "-", cause]
+                    ? [row.Address, "", row.Name, "-", "-", Starting, "-", "-", "-", cause]
                 : [row.Address, "", row.Name, "", "", "unreachable"]);
             if (row.Status is { Errors.Count: > 0 } faulty)
             {
@@ -295,6 +300,9 @@ internal sealed class StatusTable(
             row.State is { IsDrained: true } ? "drained" : row.State?.Phase ?? "",
         ];
     }
+
+    /// <summary>The role of a member that answers only its page.</summary>
+    private static string RoleOf(string phase) => phase == Starting ? Starting : "stalled";
 
     private static string RoleOf(StatusResponse status) => status switch
     {

@@ -53,7 +53,8 @@ internal sealed class ReportedNode(ServiceManager manager) : IAsyncDisposable
         manager, () => _node?.OwnState.Phase == NodePhase.Ready, () => _node?.TimeSinceProgress ?? TimeSpan.Zero,
         TimeProvider.System)
     {
-        Detail = () =>
-            (_node is { HasLeader: true } node ? node.OwnState.ToString() : _search)?.ReplaceLineEndings(" "),
+        Detail = () => (_node is { HasLeader: true } node
+            ? node.OwnState.ToString()
+            : _search ?? _node?.Store.Membership.FoundingObstacle)?.ReplaceLineEndings(" "),
     }.RunAsync(_ends.Token);
 }

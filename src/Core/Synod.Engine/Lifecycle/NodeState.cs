@@ -58,7 +58,8 @@ internal sealed record NodeState(
         }
         if (board.List is not { } list)
         {
-            return new NodeState(NodePhase.Starting, "the first start waits for all members", stores, 0);
+            var reason = board.FoundingObstacle ?? "the first start waits for all members";
+            return new NodeState(NodePhase.Starting, reason, stores, 0);
         }
         var troubled = stores.Where(static store => store.Condition != StoreCondition.Ready).ToList();
         var (phase, problem) =

@@ -19,6 +19,7 @@ internal sealed class ClusterBootstrap(
 
     private readonly IdentityExchange _exchange = Begin(options, store, beginning);
     private readonly Instant[] _tellAgain = new Instant[options.Members.Count];
+    private readonly string?[] _obstacles = new string?[options.Members.Count];
     private readonly ByteWriter _packet = new(256);
 
     /// <summary>Whether the running save makes this node active; null if there is none.</summary>
@@ -32,6 +33,9 @@ internal sealed class ClusterBootstrap(
 
     /// <summary>Why the node must stop, or null.</summary>
     public string? Fault { get; private set; }
+
+    /// <summary>Why the founding cannot end without an operator, or null. It holds until that peer fits.</summary>
+    public string? Obstacle => Array.Find(_obstacles, static obstacle => obstacle is not null);
 
     /// <summary>When the next turn is due.</summary>
     public Instant Next => IsActive ? Instant.Never : _nextTell;
@@ -74,6 +78,7 @@ internal sealed class ClusterBootstrap(
         {
             return;
         }
+        _obstacles[place] = null;
         switch (_exchange.Hear(place, packet))
         {
             case ExchangeVerdict.Answer:
@@ -218,6 +223,7 @@ internal sealed class ClusterBootstrap(
             tellAgain = _now + TellRefusalEvery;
             observer.IdentityRefused(peer, why);
         }
+        _obstacles[PlaceOf(options, peer)] = $"{options.Members[PlaceOf(options, peer)].Name} is refused: {why}";
         peers.Refuse(peer, why);
     }
 }

@@ -102,6 +102,13 @@ internal sealed class MemberBoard
         set => Volatile.Write(ref field, value);
     }
 
+    /// <inheritdoc cref="ClusterBootstrap.Obstacle"/>
+    internal string? FoundingObstacle
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>In group 0: a store that takes long to follow the last change of voters; otherwise null.</summary>
     internal StoreName? DelaysChanges
     {

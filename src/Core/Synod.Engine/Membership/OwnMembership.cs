@@ -130,6 +130,7 @@ internal sealed class OwnMembership
     {
         FollowFounders();
         _bootstrap?.Turn(now);
+        _node.Members.FoundingObstacle = _bootstrap?.Obstacle;
         TakeFirstList();
         if (List is not { } list || !_directory.Turn())
         {
