@@ -378,8 +378,49 @@ def check_lone_member(api: Api, images: dict[str, str]) -> None:
         wait_for("the pod is replaced", lambda: memory_limits() == ["2Gi"])
 
 
+def run_job(api: Api, name: str) -> None:
+    """Runs a job until it has ended, while each new pod is ready at once."""
+    worker = Job(api, {}, api.call(f"{JOBS}/{name}"))
+    worker.start()
+    try:
+        while worker.is_alive():
+            for member in range(len(memory_limits())):
+                with contextlib.suppress(subprocess.CalledProcessError):  # The pod has just been evicted.
+                    report(member, True)
+            worker.join(1)
+    finally:
+        worker.is_deleted.set()
+
+
+def run_open_jobs(api: Api) -> None:
+    for each in read("jobs")["items"]:
+        if not each["status"].get("succeeded"):
+            run_job(api, each["metadata"]["name"])
+
+
+def deploy(api: Api, *words: str) -> None:
+    with subprocess.Popen(["helm", *words, *WAIT], stdout=subprocess.DEVNULL) as helm:
+        while helm.poll() is None:
+            run_open_jobs(api)
+            time.sleep(0.5)
+    assert helm.returncode == 0, words
+
+
+def check_repeated_upgrade(api: Api, images: dict[str, str]) -> None:
+    """Helm leaves the job of a failed upgrade behind. It ends later, and must not stand for the next attempt."""
+    small, large = ([CHART, f"--set=image=new,members=1,resources.limits.memory={size}"] for size in ("1Gi", "2Gi"))
+    deploy(api, "install", "synod", *small)
+    refusal_of("helm", "upgrade", "synod", *large, "--wait", "--wait-for-jobs", "--timeout=2s")
+    deploy(api, "upgrade", "synod", *small)
+    run_open_jobs(api)
+    for words, limit in ((["upgrade", "synod", *large], "2Gi"), (["rollback", "synod", "3"], "1Gi"),
+                         (["rollback", "synod", "2"], "2Gi")):
+        deploy(api, *words)
+        assert memory_limits() == [limit], words
+
+
 CHECKS = [check_rendering, check_installation, check_tls, check_closed_release, check_open_release, check_lone_member,
-          check_budget]
+          check_budget, check_repeated_upgrade]
 
 
 def enter_network() -> None:
