@@ -42,7 +42,6 @@
   - href: operate/checklist-for-production.md
   - href: operate/replace-etcd.md
   - href: operate/kubernetes.md
-  - href: operate/the-store-of-a-kubernetes-cluster.md
   - href: operate/members.md
   - href: operate/backup-and-restore.md
   - href: operate/upgrade-and-restart.md
