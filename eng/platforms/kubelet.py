@@ -11,6 +11,7 @@ import ssl
 import subprocess
 import threading
 import urllib.error
+import urllib.parse
 import urllib.request
 from collections.abc import Callable
 from typing import Any
@@ -99,9 +100,10 @@ class Job(Workload):
         (account / "namespace").write_text("default")
         (account / "ca.crt").write_text(pathlib.Path("api/apiserver.crt").read_text())
         container = spec["containers"][0]
-        return [word.replace("/var/run/secrets/kubernetes.io/serviceaccount", str(account))
-                .replace("https://kubernetes.default.svc", self.api.url)
-                for word in container["command"] + container.get("args", [])]
+        server = urllib.parse.urlsplit(self.api.url)
+        return ["env", f"KUBERNETES_SERVICE_HOST={server.hostname}", f"KUBERNETES_SERVICE_PORT={server.port}",
+                *(word.replace("/var/run/secrets/kubernetes.io/serviceaccount", str(account))
+                  for word in container["command"] + container.get("args", []))]
 
     def run(self) -> None:
         if self.complete(self.command(), {}, lambda: None):

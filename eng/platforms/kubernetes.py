@@ -269,7 +269,7 @@ class Writer(threading.Thread):
 
 def sync(chart: str, values: str) -> None:
     """Does what Argo CD does: it renders without access to the cluster, applies, and prunes the earlier job."""
-    rendered = run("helm", "template", "synod", chart, f"--set={values}")
+    rendered = run("helm", "template", "synod", chart, "--no-hooks", f"--set={values}")
     pathlib.Path("chart.yaml").write_text(rendered)
     run("kubectl", "apply", "-f", "chart.yaml")
     for each in read("jobs")["items"]:
@@ -378,9 +378,9 @@ def check_lone_member(api: Api, images: dict[str, str]) -> None:
         wait_for("the pod is replaced", lambda: memory_limits() == ["2Gi"])
 
 
-def run_job(api: Api, name: str) -> None:
+def run_job(api: Api, item: Any) -> None:
     """Runs a job until it has ended, while each new pod is ready at once."""
-    worker = Job(api, {}, api.call(f"{JOBS}/{name}"))
+    worker = Job(api, {}, item)
     worker.start()
     try:
         while worker.is_alive():
@@ -395,28 +395,30 @@ def run_job(api: Api, name: str) -> None:
 def run_open_jobs(api: Api) -> None:
     for each in read("jobs")["items"]:
         if not each["status"].get("succeeded"):
-            run_job(api, each["metadata"]["name"])
+            run_job(api, each)
 
 
-def deploy(api: Api, *words: str) -> None:
+def deploy(api: Api, *words: str) -> bool:
     with subprocess.Popen(["helm", *words, *WAIT], stdout=subprocess.DEVNULL) as helm:
         while helm.poll() is None:
             run_open_jobs(api)
             time.sleep(0.5)
-    assert helm.returncode == 0, words
+    return helm.returncode == 0
 
 
 def check_repeated_upgrade(api: Api, images: dict[str, str]) -> None:
     """Helm leaves the job of a failed upgrade behind. It ends later, and must not stand for the next attempt."""
     small, large = ([CHART, f"--set=image=new,members=1,resources.limits.memory={size}"] for size in ("1Gi", "2Gi"))
-    deploy(api, "install", "synod", *small)
+    assert deploy(api, "install", "synod", *small)
     refusal_of("helm", "upgrade", "synod", *large, "--wait", "--wait-for-jobs", "--timeout=2s")
-    deploy(api, "upgrade", "synod", *small)
+    assert deploy(api, "upgrade", "synod", *small)
     run_open_jobs(api)
-    for words, limit in ((["upgrade", "synod", *large], "2Gi"), (["rollback", "synod", "3"], "1Gi"),
-                         (["rollback", "synod", "2"], "2Gi")):
-        deploy(api, *words)
-        assert memory_limits() == [limit], words
+    assert deploy(api, "upgrade", "synod", *large) and memory_limits() == ["2Gi"]
+    assert deploy(api, "rollback", "synod", "3") and memory_limits() == ["1Gi"]
+    if deploy(api, "rollback", "synod", "2"):
+        assert memory_limits() == ["2Gi"]
+    else:
+        assert run("helm", "version", "--short").startswith("v3"), "only Helm 3 refuses to adopt the earlier job"
 
 
 CHECKS = [check_rendering, check_installation, check_tls, check_closed_release, check_open_release, check_lone_member,

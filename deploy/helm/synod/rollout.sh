@@ -8,6 +8,11 @@ release=$1
 insecure=$3
 remedy=$4
 account=/var/run/secrets/kubernetes.io/serviceaccount
+# The kubelet sets these variables. The name of the service would need the cluster's DNS, and a certificate with it.
+case ${KUBERNETES_SERVICE_HOST:?} in
+  *:*) server=https://[$KUBERNETES_SERVICE_HOST]:$KUBERNETES_SERVICE_PORT ;;
+  *) server=https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT ;;
+esac
 namespace=namespaces/$(cat "$account/namespace")
 statefulset=apis/apps/v1/$namespace/statefulsets/$release
 founding=api/v1/$namespace/configmaps/$release-founding
@@ -18,7 +23,7 @@ call() {
   shift
   echo "Authorization: Bearer $(cat "$account/token")" |
     curl --silent --show-error --fail --max-time 30 --cacert "$account/ca.crt" --header @- "$@" \
-      "https://kubernetes.default.svc/$path?pretty=true"
+      --globoff "$server/$path?pretty=true"
 }
 
 change() {

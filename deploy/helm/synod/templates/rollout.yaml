@@ -48,12 +48,20 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}
+{{- /* A rollback brings back an earlier name, whose job a failed upgrade can have left behind. So a hook runs too. */}}
+{{- $jobs := dict $task $annotations }}
+{{- if eq $task "rollout" }}
+{{- $_ := set $jobs "rollback" (merge (dict "helm.sh/hook" "post-rollback") $hook) }}
+{{- end }}
+{{- range $job, $annotations := $jobs }}
+{{- with $ }}
+{{- $change := print $job $members $script .Chart.Version .Release.Revision | sha256sum | trunc 8 }}
 ---
-# Each change of the members gives a new job.
+# Each revision of Helm, and each change of the members, gives a new job.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name | trunc 54 }}-{{ print $members $script .Chart.Version | sha256sum | trunc 8 }}
+  name: {{ printf "%s-%s" .Release.Name $job | trunc 54 }}-{{ $change }}
   labels: {{- include "synod.labels" . | nindent 4 }}
   annotations: {{ toJson $annotations }}
 spec:
@@ -84,5 +92,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
