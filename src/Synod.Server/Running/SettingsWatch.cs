@@ -16,9 +16,29 @@ internal sealed class SettingsWatch(SettingSources started, ServeOptions running
     private readonly bool _hasOnlyPlainFiles = started.Files.All(
         static path => File.Exists(path) && !(OperatingSystem.IsLinux() && LinuxCalls.IsSpecialFile(path)));
 
+    private readonly DateTime _programTime = ProgramTime;
     private List<string?> _sameContents = [];
 
+    private static DateTime ProgramTime =>
+        Environment.ProcessPath is { } path ? File.GetLastWriteTimeUtc(path) : default;
+
     public NextStart Read()
+    {
+        try
+        {
+            var next = Compare();
+            // Another release can have settings that this one does not know.
+            return next.Problem.Length > 0 && ProgramTime != _programTime ? next with { Problem = "" } : next;
+        }
+#pragma warning disable CA1031 // No content of a file may stop a running member. It would stop the next start.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            return new NextStart("", UrlSecrets.Mask(e.Message));
+        }
+    }
+
+    private NextStart Compare()
     {
         var contents = _hasOnlyPlainFiles ? started.Files.Select(ContentOf).ToList() : [];
         if (contents.SequenceEqual(_sameContents))
@@ -66,7 +86,7 @@ internal sealed class SettingsWatch(SettingSources started, ServeOptions running
             NodeExposure.Require(NodeProcess.WithApis(next));
             return null;
         }
-        catch (Exception e) when (e is NodeStartException || DiskErrors.IsFailure(e))
+        catch (NodeStartException e)
         {
             return e.Message;
         }
