@@ -40,7 +40,9 @@ internal static class HostedApis
         http.BeforeScrape = life.Health.RefreshAsync;
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup, http.NewPageBuilder());
         var upkeep = new HostUpkeep(life, options.Backups, [options.PeerTls, options.ClientTls], audit, metrics);
-        var facts = metrics.Add(new HostFacts(life, http, tls, options, upkeep));
+        var facts = metrics.Add(new HostFacts(
+            life, http, tls, PeerSecurity.PlainUrlOf(options), SharedSettings.Of(options), options.ReadNextStart,
+            upkeep));
         life.Checkup.HostFacts = facts.Read;
         life.Checkup.RenewHostFacts = facts.RenewAsync;
         http.NodePages["/identity"] = new IdentityPage(keys.Node);

@@ -38,17 +38,21 @@ internal sealed class HostFacts : IDisposable
     /// <param name="life">The node.</param>
     /// <param name="http">Its server.</param>
     /// <param name="tls">Its certificates, which learn here which hosts they must name.</param>
-    /// <param name="options">Its settings.</param>
+    /// <param name="plainPeerUrl">Its address for peers, if that has no encryption.</param>
+    /// <param name="shared">Its settings that must be equal on all members.</param>
+    /// <param name="readNextStart">Reads the files of its settings again.</param>
     /// <param name="upkeep">Its further facts.</param>
-    public HostFacts(NodeLife life, HttpHost http, NodeTls tls, NodeHostOptions options, HostUpkeep upkeep)
+    public HostFacts(
+        NodeLife life, HttpHost http, NodeTls tls, string? plainPeerUrl, List<SharedSetting> shared,
+        Func<NextStart> readNextStart, HostUpkeep upkeep)
     {
         _life = life;
         _http = http;
         _tls = tls;
         _upkeep = upkeep;
-        _plainPeerUrl = PeerSecurity.PlainUrlOf(options);
-        _shared = SharedSettings.Of(options);
-        _readNextStart = options.ReadNextStart;
+        _plainPeerUrl = plainPeerUrl;
+        _shared = shared;
+        _readNextStart = readNextStart;
         tls.Clients?.Opened += _shown.Note;
         tls.Peers?.ExpectHosts(PeerHosts);
         tls.Clients?.ExpectHosts(ClientHosts);

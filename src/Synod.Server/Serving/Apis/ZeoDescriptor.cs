@@ -1,7 +1,6 @@
 using Synod.Api.Zeo;
 using Synod.Api.Zeo.Databases;
 using Synod.Hosting;
-using Synod.Hosting.Checkup;
 using Synod.Objects;
 using Synod.Objects.RocksDb;
 

@@ -3,7 +3,7 @@ using System.Text;
 using Synod.Node.Checkup;
 using static System.FormattableString;
 
-namespace Synod.Hosting.Checkup;
+namespace Synod.Hosting;
 
 /// <summary>Lists the settings of a node that must be equal on all members. It has no secret.</summary>
 internal static class SharedSettings
