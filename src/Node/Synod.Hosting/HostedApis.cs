@@ -41,7 +41,7 @@ internal static class HostedApis
         http.NodePages["/state"] = new StatePage(life.Health, life.Checkup, http.NewPageBuilder());
         var upkeep = new HostUpkeep(life, options.Backups, [options.PeerTls, options.ClientTls], audit, metrics);
         var facts = metrics.Add(new HostFacts(
-            life, http, tls, PeerSecurity.PlainUrlOf(options), SharedSettings.Of(options), options.ReadNextStart,
+            life, http, tls, PeerSecurity.PlainUrlOf(options), EqualSettings.Of(options), options.ReadNextStart,
             upkeep));
         life.Checkup.HostFacts = facts.Read;
         life.Checkup.RenewHostFacts = facts.RenewAsync;

@@ -79,7 +79,7 @@ internal sealed class ZeoDescriptor() : ApiDescriptor("zeo", "zeo", 8100)
             Shared =
             [
                 new(Storages, string.Join(',', databases.Select(static database => database.Name))),
-                new(PackGc, SharedSettings.TextOf(databases[0].RemovesUnreachable)),
+                new(PackGc, EqualSettings.TextOf(databases[0].RemovesUnreachable)),
             ],
             Groups = [.. databases.Select(static (database, place) => database.GroupOf((uint)place + 1))],
             GroupOf = static (number, name) => ZeoDatabase.OfGroup(name)?.GroupOf(number),

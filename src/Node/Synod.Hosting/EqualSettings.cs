@@ -6,7 +6,7 @@ using static System.FormattableString;
 namespace Synod.Hosting;
 
 /// <summary>Lists the settings of a node that must be equal on all members. It has no secret.</summary>
-internal static class SharedSettings
+internal static class EqualSettings
 {
     /// <summary>A longer value is cut and gets a checksum, because the reports must stay short.</summary>
     private const int CharactersMax = 40;
