@@ -102,6 +102,7 @@ internal static class DeployCommand
         ClusterFolder folder, RemoteMachines remotes, InvocationConfiguration streams)
     {
         var plan = folder.ReadPlan();
+        plan.Validate();
         var code = ExitCode.Ok;
         await remotes.ConnectAsync(plan.Members.Select(static member => member.Host)).ConfigureAwait(false);
         foreach (var member in plan.Members)

@@ -13,6 +13,8 @@ namespace Synod.Server.Setup;
 internal sealed record MemberFiles(
     IReadOnlyDictionary<string, string> Settings, IReadOnlyDictionary<string, byte[]> Contents)
 {
+    private const string ListPath = "certs/ca.crl";
+
     public static IEnumerable<string> CertificateNamesOf(string member) =>
         ["ca.crt", "ca.crl", $"{member}.crt", $"{member}.key"];
 
@@ -40,8 +42,8 @@ internal sealed record MemberFiles(
         ? Transport.Tls.CertificateId.Of(own)
         : null;
 
-    public IEnumerable<ulong> RevokedIds =>
-        Contents.TryGetValue("certs/ca.crl", out var list) ? new RevocationList(list).Ids : [];
+    public IEnumerable<ulong> RevokedIds => UserFiles.Use(() => new TlsFileReader(validAt: null, Contents)
+        .ReadRevoked(Contents.ContainsKey(ListPath) ? ListPath : null).Ids);
 
     public X509Certificate2[] CertificatesIn(string name) => UserFiles.Use(() =>
     {

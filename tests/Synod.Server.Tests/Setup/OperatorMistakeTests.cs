@@ -79,6 +79,41 @@ public sealed class OperatorMistakeTests : CommandTest
         Assert.Matches("stays 0.4.1", ProgramFolder.KeptNote(upgrade with { ReplacesProgram = false }, offered: null));
     }
 
+    [Theory]
+    [InlineData("cluster.yaml")]
+    [InlineData("members/n2/synod.yaml")]
+    public async Task No_damage_to_a_plan_or_to_installed_settings_ends_in_a_crash(string file)
+    {
+        await SucceedAsync(New + " --serve redis,s3");
+        await SucceedAsync("setup update --profile ~/prod --add n4=192.0.2.4 --remove n3");
+        var sound = await File.ReadAllTextAsync(PathOf($"prod/{file}"), Deadline);
+        var random = new Random(1);
+        var refused = 0;
+
+        for (var i = 0; i < 1000; i++)
+        {
+            var at = random.Next(sound.Length - 4);
+            var text = sound[..at] + random.GetString(",=:'[]9a \n", random.Next(3)) + sound[(at + random.Next(4))..];
+            var failure = Record.Exception(() =>
+            {
+                var values = UserFiles.ParseSettings(text, file);
+                (file == "cluster.yaml" ? ClusterPlan.Of(values) : ClusterPlan.OfSettings(values)).Validate();
+            });
+            Assert.True(failure is null or UserErrorException, $"{text}{failure}");
+            refused += failure is null ? 0 : 1;
+        }
+        Assert.InRange(refused, 1, 999);
+    }
+
+    [Fact]
+    public async Task A_damaged_list_of_revocations_is_named()
+    {
+        await SucceedAsync(New);
+        UserFiles.Write(PathOf("prod/members/n1/certs/ca.crl"), "-----BEGIN X509 CRL-----");
+
+        Assert.Matches("ca.crl cannot be used", Assert.Throws<UserErrorException>(() => Of("n1")).Message);
+    }
+
     [Fact]
     public async Task Only_new_settings_ask_for_a_restart()
     {

@@ -105,7 +105,11 @@ internal sealed class DeploymentSurvey(
         using var turn = await folder.LockAsync().ConfigureAwait(false);
         var stored = folder.ReadPlan();
         Plan = members is null ? stored : MemberChanges.Following(stored, members);
-        if (!options.IsDry && (!_isFolderCurrent || !Plan.ToFile().SequenceEqual(stored.ToFile())))
+        if (options.IsDry)
+        {
+            folder.Check(Plan);
+        }
+        else if (!_isFolderCurrent || !Plan.ToFile().SequenceEqual(stored.ToFile()))
         {
             folder.Write(Plan); // The first write brings in the unit of this version.
             _isFolderCurrent = true;

@@ -202,6 +202,7 @@ internal sealed class RemoteShell : IAsyncDisposable
         var reason = (_ssh.ExitCode, errors) switch
         {
             (ExitCodeLocked, _) => $"another deployment holds {LockFile}. Repeat this command when that has ended",
+            (0, _) => $"its lock has ended, because this command was silent for {IdleSecondsMax} s; repeat it",
             (_, "") => $"its shell has ended with the exit code {_ssh.ExitCode}",
             _ when errors.Contains("sudo:", StringComparison.Ordinal) =>
                 $"{errors}. Log in as root, or as a user whose sudo needs no password",
