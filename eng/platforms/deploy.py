@@ -10,6 +10,7 @@ import pathlib
 import random
 import re
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
@@ -17,7 +18,7 @@ import tempfile
 import threading
 import time
 
-from machines import Machine, Network, run, wait_for
+from machines import Machine, Network, wait_for
 
 COMMAND_SECONDS = 600
 PAUSE_SECONDS_MAX = 15  # Longer than a few elections on a busy machine, and shorter than any lost majority here.
@@ -134,6 +135,15 @@ class Operator:
         self.run("user", "add", "shop", "--prefix", "shop/")
         return Writer(self.network, self.folder)
 
+    def install(self, number: int, program: str, flags: str = "") -> str:
+        """Copies a program and a member's folder to its machine, and installs them there."""
+        machine = self.machines[number - 1]
+        sources = {"unpacked": pathlib.Path(program).parent, "folder": self.folder / f"members/n{number}"}
+        for name, source in sources.items():
+            shutil.rmtree(machine.disk / "opt" / name, ignore_errors=True)
+            shutil.copytree(source, machine.disk / "opt" / name)
+        return machine.shell(f"/opt/unpacked/synod setup install /opt/folder {flags} 2>&1")
+
     def starts(self) -> list[str]:
         return [machine.service("InvocationID") for machine in self.machines]
 
@@ -178,12 +188,12 @@ def first_days(operator: Operator) -> None:
     operator.run("setup", "update", "--renew", says="shop has a new certificate")
     operator.deploy(says="n3: install certificates")
     writer.take(operator.folder)
-    operator.run("setup", "update", "--set", "backup-dir=/var/backups/$(reboot);x")
+    operator.run("setup", "update", "--set", "backup-dir=/var/backups/$(id);x")
     operator.deploy("--dry-run", says="n2: drain, and restart for backup-dir")
     assert operator.starts() == before
     operator.deploy()
     assert not set(operator.starts()) & set(before)
-    assert operator.machines[0].shell("stat -c %U '/var/backups/$(reboot);x'") == "synod"
+    assert operator.machines[0].shell("stat -c %U '/var/backups/$(id);x'") == "synod"
     operator.require_one_at_a_time()
     operator.deploy(says="No machine differs")
     operator.run("setup", "update", "--profile", old_copy, "--set", "log-level=warn")
@@ -229,6 +239,22 @@ def rivals(operator: Operator) -> None:
         assert sum("Plan:" in output for output in outputs) == 1
         assert all(re.search("full strength|another deployment", output) for output in outputs)
         operator.deploy(says="No machine differs")
+
+    # A deployment whose machine sleeps loses its locks, and changes nothing when it wakes up.
+    operator.run("setup", "update", "--set", "log-format=")
+    sleeper = operator.start("setup", "deploy")
+    assert sleeper.stdout is not None
+    next(line for line in sleeper.stdout if line.startswith("n1: drain"))
+    sleeper.send_signal(signal.SIGSTOP)
+    operator.deploy(code=1, says="another deployment")
+    wait_for("the locks are free", lambda: all(
+        machine.shell("flock -n /run/synod-deploy.lock echo free") for machine in operator.machines))
+    operator.deploy()
+    before = operator.starts()
+    sleeper.send_signal(signal.SIGCONT)
+    operator.end(sleeper)
+    assert sleeper.returncode == 1 and operator.starts() == before
+    operator.deploy(says="No machine differs")
     operator.require_one_at_a_time()
     writer.finish(operator.machines)
 
@@ -304,8 +330,7 @@ def authority(operator: Operator) -> None:
     operator.folder = old_copy
     operator.run("setup", "update", "--set", "log-level=warn")
     operator.deploy(code=1, says="synod setup recover")
-    run("cp", "-r", old_copy / "members/n1", operator.machines[0].disk / "opt")
-    assert "newer copy" in operator.machines[0].shell("synod setup install /opt/n1 2>&1")
+    assert "newer copy" in operator.install(1, operator.synod)
     operator.run("setup", "recover", old_copy, operator.machines[1].host, says="keeps its authority")
     operator.deploy(says="No machine differs")
 
@@ -334,22 +359,41 @@ def authority(operator: Operator) -> None:
     writer.verify(operator.machines, writer.acknowledged)
 
 
+def by_hand(operator: Operator) -> None:
+    """A deployment goes on from synod setup install and synod member."""
+    operator.new()
+    assert all("is started" in operator.install(number, operator.synod, "--init") for number in (1, 2, 3))
+    assert "founder" not in operator.deploy()
+    operator.run("user", "add", "shop", "--prefix", "shop/")
+    writer = Writer(operator.network, operator.folder)
+    operator.machines += operator.network.boot(4)
+    operator.run("member", "add", "n4", f"https://{operator.machines[3].host}:2380")
+    operator.deploy(says="n4: install and start")
+    operator.run("member", "remove", "n3")
+    operator.deploy(says="n3: disable")
+    assert operator.machines.pop(2).service("UnitFileState") == "disabled"
+    writer.finish(operator.machines)
+
+
 def upgrade(operator: Operator) -> None:
-    """Upgrades a cluster that the last release has installed by hand."""
+    """Upgrades a cluster that the last release has installed by hand. One member goes ahead, and back."""
     operator.new("--serve", "redis,s3", program=operator.released)
-    for number, machine in enumerate(operator.machines, 1):
-        run("cp", "-r", pathlib.Path(operator.released).parent, machine.disk / "opt/unpacked")
-        run("cp", "-r", operator.folder / f"members/n{number}", machine.disk / "opt/folder")
-        assert "is started" in machine.shell("/opt/unpacked/synod setup install /opt/folder --init")
+    assert all("is started" in operator.install(number, operator.released, "--init") for number in (1, 2, 3))
     wait_for("the cluster serves", lambda: operator.start("put", "a", "b", program=operator.released).wait() == 0)
     operator.run("user", "add", "shop", "--prefix", "shop/", program=operator.released)
     writer = Writer(operator.network, operator.folder)
     first = operator.machines[0]
-    run("cp", "-r", pathlib.Path(operator.synod).parent, first.disk / "opt/newer")
-    assert "runs another program" in first.shell("/opt/newer/synod setup install /opt/folder 2>&1")
+    version = operator.run("--version").strip()
+
+    assert "runs another program" in operator.install(1, operator.synod)
+    wait_for("n1 is drained", lambda: operator.start("member", "drain", "n1").wait() == 0)
+    first.shell("systemctl stop synod")
+    assert "is started" in operator.install(1, operator.synod)
+    assert first.shell("synod --version") == version
+    operator.deploy("--program", pathlib.Path(operator.released).parent, says="n1: drain, and restart for the program")
+    assert first.shell("synod --version") != version
 
     operator.deploy(says="n3: drain, and restart for the program")
-    version = operator.run("--version").strip()
     assert all(machine.shell("synod --version") == version for machine in operator.machines)
     wait_for("the new format begins", lambda: first.shell("head -1 /var/lib/synod/identity").endswith("9"))
     operator.require_one_at_a_time()
@@ -357,7 +401,7 @@ def upgrade(operator: Operator) -> None:
 
 
 SCENARIOS: dict[str, collections.abc.Callable[[Operator], None]] = {
-    each.__name__.replace("_", "-"): each for each in (first_days, kills, rivals, faults, authority, upgrade)}
+    each.__name__.replace("_", "-"): each for each in (first_days, kills, rivals, faults, authority, by_hand, upgrade)}
 
 
 def main() -> None:

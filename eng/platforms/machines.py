@@ -37,7 +37,7 @@ class Machine:
         self.disk = work / f"machine-{number}"
         self.hardware_address = f"02:00:00:00:01:{number:02x}"  # The neighbours remember it across a boot.
         self.link = f"link{number}"
-        self.group = own_control_group() / f"synod-test-{os.getpid()}-{number}"
+        self.group = own_control_group() / f"{work.name}-{number}"
         self.process: subprocess.Popen[bytes] | None = None
         self.init = ""
 
