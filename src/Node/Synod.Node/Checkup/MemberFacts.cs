@@ -43,10 +43,16 @@ internal sealed record MemberFacts
     public IReadOnlyList<ClientCertificate> ClientCertificates { get; init; } = [];
 
     /// <summary>Whether it has facts that only travel behind the gate of format 9.</summary>
-    public bool NeedsGate => SharedSettings.Count > 0 || NextStart != NextStart.Same || ClientCertificates.Count > 0;
+    public bool NeedsGate => SharedSettings.Count > 0 || NextStart != NextStart.Same || ClientCertificates.Count > 0
+        || Upkeep.LostKeys.Length > 0;
 
-    public MemberFacts BeforeGate() =>
-        this with { SharedSettings = [], NextStart = NextStart.Same, ClientCertificates = [] };
+    public MemberFacts BeforeGate() => this with
+    {
+        SharedSettings = [],
+        NextStart = NextStart.Same,
+        ClientCertificates = [],
+        Upkeep = Upkeep with { LostKeys = "" },
+    };
 }
 
 /// <summary>How much of a limit a member uses.</summary>

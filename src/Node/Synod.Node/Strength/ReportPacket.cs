@@ -75,6 +75,7 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
 
     private static MemberFacts WithSettings(MemberFacts facts, ref ByteReader r)
     {
+        facts = facts with { Upkeep = facts.Upkeep with { LostKeys = r.Text() } };
         var next = new NextStart(r.Text(), r.Text());
         List<SharedSetting> settings = [];
         for (var left = r.U8(); left > 0; left--)
@@ -91,6 +92,7 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
 
     private static void WriteSettings(ByteWriter writer, MemberFacts facts)
     {
+        Write(writer, facts.Upkeep.LostKeys);
         Write(writer, facts.NextStart.Changed);
         Write(writer, facts.NextStart.Problem);
         writer.U8((byte)Math.Min(facts.SharedSettings.Count, ListedMax));
@@ -115,7 +117,6 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
         BackupAgeMax = Time(ref r),
         BackupProblem = r.Text(),
         AuthorityKeyFile = r.Text(),
-        LostKeys = r.Text(),
     };
 
     private static void Write(ByteWriter writer, UpkeepFacts facts)
@@ -125,7 +126,6 @@ internal sealed record ReportPacket(IReadOnlyList<CopyReport> Copies, MemberFact
         Write(writer, facts.BackupAgeMax);
         Write(writer, facts.BackupProblem);
         Write(writer, facts.AuthorityKeyFile);
-        Write(writer, facts.LostKeys);
     }
 
     private static CopyReport ReadCopy(ref ByteReader r) =>
