@@ -366,6 +366,10 @@ def by_hand(operator: Operator) -> None:
     assert "founder" not in operator.deploy()
     operator.run("user", "add", "shop", "--prefix", "shop/")
     writer = Writer(operator.network, operator.folder)
+    operator.run("setup", "update", "--set", "log-format=json")
+    assert "settings have changed" in operator.install(1, operator.synod)
+    wait_for("the check knows it", lambda: "restart_due" in operator.end(operator.start("check")))
+    operator.deploy(says="n1: drain, and restart for settings that were installed earlier")
     operator.machines += operator.network.boot(4)
     operator.run("member", "add", "n4", f"https://{operator.machines[3].host}:2380")
     operator.deploy(says="n4: install and start")
@@ -390,6 +394,8 @@ def upgrade(operator: Operator) -> None:
     first.shell("systemctl stop synod")
     assert "is started" in operator.install(1, operator.synod)
     assert first.shell("synod --version") == version
+    wait_for("both versions read each other's reports", lambda: not re.search(
+        "unchecked|not checked|down", operator.end(operator.start("check"))))
     operator.deploy("--program", pathlib.Path(operator.released).parent, says="n1: drain, and restart for the program")
     assert first.shell("synod --version") != version
 
