@@ -151,9 +151,11 @@ class Pod(Workload):
         names |= {"/dev/termination-log": str(self.folder_of("messages") / container["name"]),
                   "0.0.0.0": address_of(self.member)}
         names |= {f"synod-{each}.synod-peers.default.svc.cluster.local": address_of(each) for each in range(MEMBERS)}
-        words = [re.sub("|".join(map(re.escape, names)), lambda name: names[name[0]],
-                        word.replace("$(POD_NAME)", self.name))
+        words = [word.replace("$(POD_NAME)", self.name)
                  for word in container.get("command", [executable]) + container["args"]]
+        # The names of S3 are never called, and must not be addresses.
+        words = [word if word.startswith("--s3-domains=")
+                 else re.sub("|".join(map(re.escape, names)), lambda name: names[name[0]], word) for word in words]
         variables = {"PATH": f"{os.path.dirname(executable)}:{os.environ['PATH']}"}
         for source in container.get("envFrom", []):
             found = self.api.data("configmaps", source["configMapRef"]["name"])
