@@ -12,16 +12,12 @@ internal static class IssuedCertificates
     /// <exception cref="UserErrorException">A file is unreadable.</exception>
     public static List<Finding> Check(string directory, DateTimeOffset now) => UserFiles.Use(() =>
     {
-        var issued = new IssuedNames(directory);
+        var authority = new CertificateAuthority(directory);
         List<ClientCertificate> ofUsers = [];
-        foreach (var file in Directory.GetFiles(directory, "*.crt").Order(StringComparer.Ordinal))
+        foreach (var name in new IssuedNames(directory).Users())
         {
-            var name = Path.GetFileNameWithoutExtension(file);
-            if (issued.HasUnrevoked(name) && issued.HostsOf(name) is [])
-            {
-                using var certificate = CertificateFiles.Read(file);
-                ofUsers.Add(new(name, CertificateReview.EndOf(certificate), IsConnected: false));
-            }
+            using var certificate = CertificateFiles.Read(authority.CertificateFileOf(name));
+            ofUsers.Add(new(name, CertificateReview.EndOf(certificate), IsConnected: false));
         }
         return ClientCertificateRules.Findings(ofUsers, now).ToList();
     });

@@ -1,4 +1,5 @@
 using Synod.Protocol.Etcd;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.Setup;
 
@@ -21,6 +22,16 @@ public sealed class FolderTests : CommandTest
         Assert.DoesNotContain(new Installation("n3", settings).Commands(), words => words.Contains("init"));
         Assert.DoesNotContain(settings["backup-dir"], Read("prod/members/n3/paths.conf"), StringComparison.Ordinal);
         await FailAsync(New, "is not empty");
+    }
+
+    [Fact]
+    public async Task The_check_reads_the_certificates_of_users_that_have_never_connected()
+    {
+        await SucceedAsync(New);
+        await SucceedAsync("certs user shop --directory ~/prod/certs --days 2");
+
+        var finding = Assert.Single(IssuedCertificates.Check(PathOf("prod/certs"), DateTimeOffset.UtcNow));
+        Assert.Contains("the client shop ends on", finding.Problem, StringComparison.Ordinal);
     }
 
     [Theory]
