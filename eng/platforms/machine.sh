@@ -7,6 +7,8 @@ disk=$1
 
 mkdir -p "$disk"/{etc,etc.work,units,opt,bin,home,var/{lib,log,tmp,backups}}
 mount -t overlay none /etc -o "lowerdir=/etc,upperdir=$disk/etc,workdir=$disk/etc.work"
+# ./test.sh --system unpacks sshd there.
+mount -t overlay none /usr -o "lowerdir=$(dirname "$(realpath "$0")")/../../artifacts/sshd/usr:/usr"
 mount --bind "$disk/units" /etc/systemd/system
 mount --bind "$disk/bin" /usr/local/bin
 mount --bind "$disk/opt" /opt
@@ -42,6 +44,7 @@ END
 rm -f /etc/machine-id
 mount --bind "$disk/home" /home
 getent passwd deployer >/dev/null || useradd --create-home --password '*' --shell /bin/sh deployer
+getent passwd sshd >/dev/null || useradd --system --home-dir /run/sshd sshd
 echo 'deployer ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/deployer
 echo "127.0.0.1 localhost $(hostname)" >/etc/hosts
 

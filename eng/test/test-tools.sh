@@ -1,5 +1,5 @@
-# Sourced by test.sh: the real clients and tools that the end-to-end tests use. Debian's etcd-server would start itself
-# on a real machine where it is installed, so it is only unpacked, into artifacts/tools.
+# Sourced by test.sh: the real clients and tools that the end-to-end tests use. Debian's etcd-server and
+# openssh-server would start themselves on a real machine where they are installed, so they are only unpacked.
 # shellcheck shell=bash
 
 # package, and a command that succeeds where it is installed
@@ -23,7 +23,8 @@ test_tools=(
   'strace|command -v strace'
   'libzmq5|/usr/bin/python3 -c "import ctypes; ctypes.CDLL(\"libzmq.so.5\")"'
   'iproute2|command -v ip'
-  'openssh-server|test -x /usr/sbin/sshd && command -v ssh'
+  'openssh-client|command -v ssh'
+  'libwrap0|/usr/bin/python3 -c "import ctypes; ctypes.CDLL(\"libwrap.so.0\")"'
   'sudo|command -v sudo'
   'systemd|test -x /lib/systemd/systemd'
   'shellcheck|command -v shellcheck'
@@ -43,25 +44,33 @@ missing_test_tools() {
 need_test_tools() {
   need_test_packages
   need_etcd
+  need_sshd
   need_node
   need_npm_packages tests/clients/npm
   need_npm_packages eng/lint/eslint
 }
 
+# Arguments: a package of Debian, the folder for it, and a program in that folder.
+unpack_package() {
+  local package=$1 place=$2 program=$3
+  if [ ! -x "$place/$program" ] && command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null; then
+    echo "Unpacking $package ..."
+    rm -rf "$place" && mkdir -p "$place"
+    (cd "$place" && apt-get download -qq "$package" >/dev/null 2>&1 && dpkg-deb -x "$package"_*.deb .)
+  fi
+  [ -x "$place/$program" ]
+}
+
 # The server that answers are compared with, where none is installed.
 need_etcd() {
-  local place=artifacts/tools
-  if command -v etcd >/dev/null || [ -x "$place/usr/bin/etcd" ]; then
-    return 0
-  fi
-  if command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null; then
-    echo "Unpacking etcd-server ..."
-    rm -rf "$place" && mkdir -p "$place"
-    (cd "$place" && apt-get download -qq etcd-server >/dev/null 2>&1 && dpkg-deb -x etcd-server_*.deb .)
-  fi
-  if [ ! -x "$place/usr/bin/etcd" ]; then
+  command -v etcd >/dev/null || unpack_package etcd-server artifacts/tools usr/bin/etcd ||
     echo "Tests need etcd 3.4: put it on the PATH, or let apt-get download etcd-server; the comparing tests will fail without it."
-  fi
+}
+
+# eng/platforms/machine.sh lays it over the files of each machine.
+need_sshd() {
+  unpack_package openssh-server artifacts/sshd usr/sbin/sshd ||
+    echo "apt-get could not download openssh-server; the tests of synod setup deploy will fail without it."
 }
 
 # The distributions have older versions, so this script does not install it.
