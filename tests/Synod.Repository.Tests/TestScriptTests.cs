@@ -21,6 +21,7 @@ public sealed class TestScriptTests
         echo 'assembly: Trait("Category", "System")' >tests/Synod.Api.Console.Tests/AssemblyInfo.cs
         echo 'need_test_tools() { echo installs; }' >eng/test/test-tools.sh; echo 'lint_all() { :; }' >eng/lint/lint.sh
         echo 'launch_as_root() { launcher=(env); }' >>eng/test/system-tests.sh; echo artifacts >.gitignore
+        mkdir eng/platforms; echo '[ "$FAILS" != ssh ]' >eng/platforms/deploy.py; chmod +x eng/platforms/deploy.py
         git init -q; git add .; git -c user.name=a -c user.email=a@b -c commit.gpgsign=false commit -qm first
         """;
 
@@ -29,13 +30,14 @@ public sealed class TestScriptTests
     [InlineData("FAILS=Synod.Store.Tests ./test.sh", 1, "5 passed, 1 failed")]
     [InlineData("CRASHES=Synod.Simulation.Tests ./test.sh", 1, "5 passed, 1 failed")]
     [InlineData("FAILS=build ./test.sh", 1, "0 passed, 1 failed")]
-    [InlineData("./test.sh --system", 0, "7 passed, 0 failed")]
-    [InlineData("FAILS=Packages ./test.sh --system", 1, "6 passed, 1 failed")]
-    [InlineData("FAILS=Root ./test.sh --system", 1, "6 passed, 1 failed")]
-    [InlineData("FAILS=format ./test.sh --system", 1, "6 passed, 1 failed")]
+    [InlineData("./test.sh --system", 0, "8 passed, 0 failed")]
+    [InlineData("FAILS=Packages ./test.sh --system", 1, "7 passed, 1 failed")]
+    [InlineData("FAILS=Root ./test.sh --system", 1, "7 passed, 1 failed")]
+    [InlineData("FAILS=ssh ./test.sh --system", 1, "7 passed, 1 failed")]
+    [InlineData("FAILS=format ./test.sh --system", 1, "7 passed, 1 failed")]
     [InlineData("FAILS=publish ./test.sh --system", 1, "3 passed, 1 failed")]
-    [InlineData(".ci/run", 0, "13 passed, 0 failed")]
-    [InlineData("FAILS=Synod.Store.Tests .ci/run", 1, "12 passed, 1 failed")]
+    [InlineData(".ci/run", 0, "14 passed, 0 failed")]
+    [InlineData("FAILS=Synod.Store.Tests .ci/run", 1, "13 passed, 1 failed")]
     [InlineData("./test.sh store", 0, "1 passed, 0 failed")]
     [InlineData("./test.sh src/Synod.Store/ Some_test", 0, "1 passed, 0 failed")]
     [InlineData("./test.sh slow", 2, "  api.console endtoend engine other repository simulation store")]
