@@ -114,8 +114,17 @@ internal sealed class Timetable
         }
     }
 
-    private TimeSpan OffsetAt(DateTimeOffset time) =>
-        time.ToUnixTimeSeconds() >= _yearlyRule?.Since ? _yearlyRule.OffsetAt(time) : Zone.GetUtcOffset(time);
+    private TimeSpan OffsetAt(DateTimeOffset time)
+    {
+        if (time.ToUnixTimeSeconds() >= _yearlyRule?.Since)
+        {
+            return _yearlyRule.OffsetAt(time);
+        }
+        // .NET begins its own reading of the yearly rule on the day of the last listed change, before that change.
+        var trusted = _yearlyRule?.Since - (long)(2 * Day).TotalSeconds;
+        return Zone.GetUtcOffset(
+            time.ToUnixTimeSeconds() > trusted ? DateTimeOffset.FromUnixTimeSeconds(trusted.Value) : time);
+    }
 
     /// <summary>The first second from one time up to another that has a different offset.</summary>
     private DateTimeOffset? FirstChange(TimeSpan offset, DateTimeOffset first, DateTimeOffset last)
