@@ -126,8 +126,9 @@ public sealed class SlowTransferTests(RunningStore store) : IClassFixture<Runnin
     private async Task<Func<Task>> BeginUploadAsync(TransferMemory memory, string path, byte[] content)
     {
         var line = new Pipe();
+        var writing = line.Writer.WriteAsync(content.AsMemory(0, FirstBytes)).AsTask();
         var running = RunAsync(memory, "PUT", path, line.Reader.AsStream());
-        await line.Writer.WriteAsync(content.AsMemory(0, FirstBytes)).AsTask().WaitAsync(Patience);
+        await writing.WaitAsync(Patience);
         return async () =>
         {
             await line.Writer.WriteAsync(content.AsMemory(FirstBytes));
