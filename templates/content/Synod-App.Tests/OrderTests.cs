@@ -11,6 +11,8 @@ namespace AppNamespace.Tests;
 
 public sealed class OrderTests
 {
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
     [Fact]
     public void A_repeated_order_stays_shipped()
     {
@@ -39,8 +41,8 @@ public sealed class OrderTests
         await using var second = NewApplication();
         var http = await PlaceOrderAsync(first);
 
-        Assert.Equal(new OrderRow("pen"), await http.GetFromJsonAsync<OrderRow>("/orders/1"));
-        Assert.Equal(HttpStatusCode.NotFound, (await second.CreateClient().GetAsync("/orders/1")).StatusCode);
+        Assert.Equal(new OrderRow("pen"), await http.GetFromJsonAsync<OrderRow>("/orders/1", Stop));
+        Assert.Equal(HttpStatusCode.NotFound, (await second.CreateClient().GetAsync("/orders/1", Stop)).StatusCode);
     }
 
     [Fact]
@@ -62,13 +64,13 @@ public sealed class OrderTests
         var carrier = new TestCarrier(Timeout.InfiniteTimeSpan);
         await using var application = NewApplication(carrier);
         var http = await PlaceOrderAsync(application);
-        var shipping = http.PostAsync("/orders/1/ship", null);
-        Assert.True(await carrier.Calls.WaitAsync(http.Timeout));
+        var shipping = http.PostAsync("/orders/1/ship", null, Stop);
+        Assert.True(await carrier.Calls.WaitAsync(http.Timeout, Stop));
 
-        await application.Services.GetRequiredService<IKeys>().DeleteAsync(KeyRange.Prefix("locks/").WithLocks());
+        await application.Services.GetRequiredService<IKeys>().DeleteAsync(KeyRange.Prefix("locks/").WithLocks(), Stop);
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await shipping).StatusCode);
-        Assert.Equal(new OrderRow("pen", IsShipped: false), await http.GetFromJsonAsync<OrderRow>("/orders/1"));
+        Assert.Equal(new OrderRow("pen", IsShipped: false), await http.GetFromJsonAsync<OrderRow>("/orders/1", Stop));
     }
 
     [Fact]
@@ -77,9 +79,9 @@ public sealed class OrderTests
         await using var application = NewApplication();
         await PlaceOrderAsync(application);
 
-        await application.Services.GetRequiredService<SynodTestClock>().AdvanceAsync(TimeSpan.FromDays(1));
+        await application.Services.GetRequiredService<SynodTestClock>().AdvanceAsync(TimeSpan.FromDays(1), Stop);
 
-        var report = await application.Services.GetRequiredService<IKeys>().GetAsync(NightlyJob.Key);
+        var report = await application.Services.GetRequiredService<IKeys>().GetAsync(NightlyJob.Key, Stop);
         Assert.StartsWith("orders: 1,", report?.Value.ToString());
     }
 
