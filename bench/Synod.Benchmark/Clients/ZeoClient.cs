@@ -52,11 +52,11 @@ internal sealed class ZeoClient(Target target) : FramedConnection(target, Port.Z
             _isGreeted = true;
             _replies.Add(null);
         }
-        else if (MessagePackSerializer.Deserialize<object?[]>(frame) is [_, var flag, ".reply", var value])
+        else if (MessagePackSerializer.Deserialize<object?[]>(frame.Span) is [_, var flag, ".reply", var value])
         {
             if (flag is (byte)ErrorFlag)
             {
-                throw new BenchmarkException(MessagePackSerializer.ConvertToJson(frame));
+                throw new BenchmarkException(MessagePackSerializer.ConvertToJson(frame.Span));
             }
             _replies.Add(value);
         }
