@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 
 namespace Synod.Client.Etcd;
 
@@ -35,8 +36,9 @@ internal static class ConnectionFailure
                 "use an address that the server's certificate contains",
             AuthenticationException when reason.Contains("certificate chain", StringComparison.Ordinal) =>
                 "check the server's certificate and the authority (--cacert, AuthorityFile)",
-            // With TLS 1.3 the client completes its handshake first, so a refusal looks like any closed connection.
-            ObjectDisposedException or IOException
+            // With TLS 1.3 the client completes its handshake first, so a refusal looks like any closed connection,
+            // or is an alert that OpenSSL reports.
+            ObjectDisposedException or IOException or CryptographicException
                 or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown } =>
                 hasCertificate
                     ? "if the server refused the client's certificate, its log says why"
