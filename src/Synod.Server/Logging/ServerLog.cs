@@ -8,8 +8,7 @@ internal static partial class ServerLog
     [LoggerMessage(LogLevel.Warning, "{Variable} is not a setting of synod and was ignored; see synod serve --help")]
     public static partial void UnknownVariable(this ILogger log, string variable);
 
-    [LoggerMessage(
-        LogLevel.Warning, "{Variable} was ignored; its name must begin with DOTNET_, and its number not with 0x")]
+    [LoggerMessage(LogLevel.Warning, "{Variable} was ignored; its name must begin with DOTNET_")]
     public static partial void RuntimeVariableIgnored(this ILogger log, string variable);
 
     [LoggerMessage(LogLevel.Warning, "the service manager cannot be notified; check NOTIFY_SOCKET: {Trouble}")]

@@ -10,7 +10,5 @@ internal static class RuntimeVariables
         ? []
         : Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsIgnored);
 
-    private static bool IsIgnored(string name) => name.StartsWith("COMPlus_GC", StringComparison.Ordinal)
-        || (name.StartsWith("DOTNET_GC", StringComparison.Ordinal)
-            && Environment.GetEnvironmentVariable(name)?.StartsWith("0x", StringComparison.OrdinalIgnoreCase) == true);
+    private static bool IsIgnored(string name) => name.StartsWith("COMPlus_GC", StringComparison.Ordinal);
 }
