@@ -10,6 +10,8 @@ namespace Synod.Transport.Tls;
 /// </summary>
 internal static class SecretCertificates
 {
+    public const string SameSecret = "--cluster-secret must be the same on all members";
+
     private const string AuthorityName = "Synod authority of a secret";
     private const string MemberName = "member";
     private const int KeyBytes = 32;
@@ -51,7 +53,7 @@ internal static class SecretCertificates
     public static string? MismatchOf(X509Certificate2 refused, TlsSettings own) =>
         (own.FilesOfSecret is not null, refused.Issuer == $"CN={AuthorityName}") switch
         {
-            (true, true) => "it has another secret; --cluster-secret must be the same on all members",
+            (true, true) => $"it has another secret; {SameSecret}",
             (true, false) => "it has a certificate instead of --cluster-secret; all members need the same of the two",
             (false, true) => "it has --cluster-secret instead of a certificate; all members need the same of the two",
             _ => null,

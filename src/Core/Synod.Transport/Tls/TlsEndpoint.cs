@@ -239,12 +239,17 @@ internal sealed class TlsEndpoint : IDisposable
             }
             // A stranger chooses the bytes that are parsed here. No exception from them may stop the node.
             var reason = e.GetBaseException().Message.TrimEnd('.');
-            var advice = reason.Contains("frame size", StringComparison.Ordinal)
-                ? "; the other end probably does not use TLS"
-                : "";
-            throw new AuthenticationException(connection.Refusal ?? $"the TLS handshake failed: {reason}{advice}", e);
+            throw new AuthenticationException(
+                connection.Refusal ?? $"the TLS handshake failed: {reason}{AdviceFor(reason)}", e);
         }
     }
+
+    /// <summary>A caller that refuses this node's certificate sends an alert, and never shows its own.</summary>
+    private string AdviceFor(string reason) =>
+        reason.Contains("frame size", StringComparison.Ordinal) ? "; the other end probably does not use TLS"
+        : !reason.Contains("alert", StringComparison.Ordinal) ? ""
+        : Settings.FilesOfSecret is null ? "; if the other end has refused this node's certificate, its log says why"
+        : $"; the other end has probably refused this node's secret; {SecretCertificates.SameSecret}";
 
     private RemoteCertificateValidationCallback Validation(TlsConnection connection, TlsFiles files, Rule rule) =>
         (_, presented, chain, errors) =>
