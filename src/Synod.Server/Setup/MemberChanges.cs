@@ -4,12 +4,12 @@ using Synod.Server.CommandLine;
 namespace Synod.Server.Setup;
 
 /// <summary>
-/// Changes the members of a plan. The cluster says who its members are, and the operator only adds wishes. So an old
+/// Changes the members of a plan. The cluster has the list, and the operator only adds requests. So an old
 /// copy of the folder can neither remove a new member nor bring back a removed one.
 /// </summary>
 internal static class MemberChanges
 {
-    /// <summary>A wish ends the opposite one for the same member.</summary>
+    /// <summary>A request ends the opposite one for the same member.</summary>
     /// <exception cref="UserErrorException">A name is unknown, or taken.</exception>
     public static ClusterPlan Wishing(ClusterPlan plan, IEnumerable<PlannedMember> added, IEnumerable<string> removed)
     {

@@ -8,7 +8,7 @@ namespace Synod.Server.Tests.Setup;
 /// A model of machines and their cluster, which obeys the <see cref="DeploymentPlanner"/> under faults. Its cluster
 /// refuses no drain and no removal, so the rules must be safe by themselves.
 /// </summary>
-/// <param name="seed">Chooses the wishes and the faults.</param>
+/// <param name="seed">Chooses the requests and the faults.</param>
 /// <param name="distort">Plants a bug in what the rules see.</param>
 internal sealed class DeploymentWorld(int seed, Func<DeploymentState, DeploymentState> distort)
 {
