@@ -27,8 +27,20 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     private int _headerBytes;
     private bool _isInBody;
     private long _left;
+
+    /// <summary>The missing bytes that count in the budget already: all of them, or none.</summary>
+    private long _reservedBytes;
     private string? _problem;
     private bool _isProblemTemporary;
+
+    /// <summary>Whether a message without memory stops the read at first. Otherwise it is refused at once.</summary>
+    public bool CanWait { get; set; }
+
+    /// <summary>
+    /// Whether the read has stopped, because other messages hold the memory. The next read refuses the message, unless
+    /// <see cref="Reserve"/> comes before.
+    /// </summary>
+    public bool LacksMemory { get; private set; }
 
     /// <summary>Whether a part of a message has arrived.</summary>
     public bool IsInMessage => _headerBytes > 0 || _isInBody || _ends.Count > 0 || _problem is not null;
@@ -45,22 +57,27 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     /// <summary>The rest of an incomplete frame; 0 if there is none, or if it is being discarded.</summary>
     public int MissingBytes => _isInBody && _problem is null ? (int)_left : 0;
 
+    private bool NeedsFreeMemory => MissingBytes > 0 && _reservedBytes == 0 && _left + _bytes.Count > SmallBytes;
+
     /// <summary>Frees <see cref="Received"/> while bytes are missing. Those bytes are then missing too.</summary>
     public void Withdraw()
     {
         _left += _bytes.Count;
-        budget?.Take(-_bytes.Count);
-        _bytes.Clear();
+        Release();
         _bytes.TrimExcess();
     }
 
-    /// <summary>Takes the withdrawn bytes before the next read, and perhaps some but not all that follow.</summary>
-    public void PutBack(ReadOnlySpan<byte> bytes)
+    /// <summary>Takes the memory for all missing bytes of a withdrawn message, even above the limit.</summary>
+    public void Reserve()
     {
-        _left -= bytes.Length;
-        budget?.Take(bytes.Length);
-        _bytes.AddRange(bytes);
+        LacksMemory = false;
+        _reservedBytes = _left;
+        budget?.Take(_reservedBytes);
+        _bytes.Capacity = (int)_reservedBytes;
     }
+
+    /// <summary>Takes the withdrawn bytes after the reservation, and perhaps some but not all that follow.</summary>
+    public void PutBack(ReadOnlySpan<byte> bytes) => Take(bytes);
 
     /// <summary>Reads up to the end of the next message.</summary>
     /// <param name="input">The received bytes; the read part is removed.</param>
@@ -69,7 +86,11 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     public bool TryRead(ref ReadOnlyMemory<byte> input, out Message message)
     {
         message = null!;
-        while (!IsFaulty && (!input.IsEmpty || (_isInBody && _left == 0)))
+        if (LacksMemory)
+        {
+            RefuseForNow();
+        }
+        while (!IsFaulty && !LacksMemory && (!input.IsEmpty || (_isInBody && _left == 0)))
         {
             if (!_isInBody)
             {
@@ -77,10 +98,15 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
                 input = input[1..];
                 continue;
             }
+            // The check at the header is not enough, because many headers can arrive before their bodies.
+            if (NeedsFreeMemory && budget?.FreeBytes <= -_bytes.Count)
+            {
+                StopOrRefuse();
+                continue;
+            }
             var taken = (int)Math.Min(_left, input.Length);
-            Keep(input.Span[..taken]);
+            Take(input.Span[..taken]);
             input = input[taken..];
-            _left -= taken;
             if (_left == 0 && EndFrame())
             {
                 message = EndMessage();
@@ -91,9 +117,12 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     }
 
     /// <summary>Releases the bytes of an incomplete message.</summary>
-    public void Dispose()
+    public void Dispose() => Release();
+
+    private void Release()
     {
-        budget?.Take(-_bytes.Count);
+        budget?.Take(-_bytes.Count - _reservedBytes);
+        _reservedBytes = 0;
         _bytes.Clear();
     }
 
@@ -118,7 +147,19 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
         {
             _problem ??= $"the request has more than {framesMax} frames";
         }
-        else if (budget?.FreeBytes <= 0 && _left + _bytes.Count > SmallBytes && _problem is null)
+        else if (NeedsFreeMemory && budget?.FreeBytes <= 0)
+        {
+            StopOrRefuse();
+        }
+    }
+
+    private void StopOrRefuse()
+    {
+        if (CanWait)
+        {
+            LacksMemory = true;
+        }
+        else
         {
             RefuseForNow();
         }
@@ -127,23 +168,29 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
     /// <summary>Frees the incomplete frame at once, so that other messages can complete.</summary>
     private void RefuseForNow()
     {
-        (_problem, _isProblemTemporary) = ("too many large requests arrive at the same time", true);
+        LacksMemory = false;
+        _problem = "too many large requests arrive at the same time";
+        _isProblemTemporary = true;
         var complete = _ends.Count == 0 ? 0 : _ends[^1];
         budget?.Take(complete - _bytes.Count);
         CollectionsMarshal.SetCount(_bytes, complete);
         _bytes.TrimExcess();
     }
 
-    private void Keep(ReadOnlySpan<byte> part)
+    private void Take(ReadOnlySpan<byte> part)
     {
-        // The check at the header is not enough, because many headers can arrive before their bodies.
-        if (_problem is null && _left + _bytes.Count > SmallBytes && budget?.FreeBytes <= -_bytes.Count)
+        _left -= part.Length;
+        if (_problem is not null)
         {
-            RefuseForNow();
+            return;
         }
-        if (_problem is null)
+        _bytes.AddRange(part);
+        if (_reservedBytes > 0)
         {
-            _bytes.AddRange(part);
+            _reservedBytes -= part.Length;
+        }
+        else
+        {
             budget?.Take(part.Length);
         }
     }
@@ -168,8 +215,7 @@ internal sealed class MessageParser(int bytesMax, int framesMax, IMessageBudget?
             Problem = _problem,
             IsProblemTemporary = _isProblemTemporary,
         };
-        budget?.Take(-_bytes.Count);
-        _bytes.Clear();
+        Release();
         if (_bytes.Capacity > KeptBytesMax)
         {
             _bytes.Capacity = 0;

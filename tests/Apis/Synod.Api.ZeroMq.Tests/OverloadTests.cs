@@ -139,6 +139,39 @@ public sealed class OverloadTests(ServerUnderTest server) : IClassFixture<Server
         Assert.Equal((true, "put", 0), (messages[^1].IsProblemTemporary, Text(messages[^1], 0), _budget.Bytes));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Checklist("30")]
+    public async Task A_long_message_without_memory_is_refused_only_if_it_cannot_wait_on_the_disk(bool hasDisk)
+    {
+        var disk = new SpillFile(Path.GetTempPath(), NullLogger.Instance);
+        var budget = new MessageBudget(new(BudgetBytes)) { Spill = hasDisk ? disk : null };
+        budget.Take(BudgetBytes + 1);
+        var wire = new Wire();
+        var value = new byte[ValueBytes];
+        new Random(1).NextBytes(value);
+        List<Message> messages = [];
+        var reading = new MessageChannel(NewClient(wire).Channel, new(), budget).ReadAllAsync(
+            NewParser(budget),
+            message =>
+            {
+                messages.Add(message);
+                return default;
+            });
+        await wire.Input.Writer.WriteAsync(Encode("put", value)[..^1]);
+        await wire.Input.Writer.WriteAsync((byte[])[value[^1], .. Encode("ping").Span]);
+        await wire.Input.Writer.CompleteAsync();
+        Assert.True(SpinWait.SpinUntil(() => disk.Bytes > 0 || reading.IsCompleted, RawClient.Patience));
+        budget.Return(1);
+
+        await reading.WaitAsync(RawClient.Patience);
+        Assert.Equal(["put", "ping"], messages.Select(static message => Text(message, 0)));
+        Assert.Equal(!hasDisk, messages[0].IsProblemTemporary);
+        Assert.Equal(hasDisk, messages[0].Count == 2 && messages[0][1].Span.SequenceEqual(value));
+        Assert.Equal((BudgetBytes, 0), (budget.Bytes, disk.Bytes));
+    }
+
     /// <summary>Otherwise they would keep all long requests out for as long as they stay connected.</summary>
     [Fact]
     public void Short_requests_that_stall_and_fill_the_budget_fall_under_the_rule_for_slow_clients()

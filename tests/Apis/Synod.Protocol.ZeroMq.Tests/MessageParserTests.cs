@@ -47,6 +47,8 @@ public sealed class MessageParserTests
 
         parser.Withdraw();
         Assert.Equal((0, 7), (budget.Bytes, parser.MissingBytes));
+        parser.Reserve();
+        Assert.Equal(7, budget.Bytes);
         parser.PutBack([1, 2, 3, 4, 5, 6]);
         input = bytes.AsMemory(^4..);
         Assert.True(parser.TryRead(ref input, out var message));

@@ -34,21 +34,23 @@ internal sealed class ZmtpTarget : FuzzTarget
         var whole = Parse([frames], isBudgetSpent: false);
         Require(whole.SequenceEqual(Parse(Pieces(frames), false)), "the messages depend on how the input is split");
         Parse(Pieces(frames), isBudgetSpent: true);
+        Require(whole.SequenceEqual(Parse(Pieces(frames), true, canWait: true)), "a wait for memory changes a message");
         return whole is [.., not null];
     }
 
     /// <summary>Describes each message. Null stands for faulty input.</summary>
-    private static List<string?> Parse(IEnumerable<ReadOnlyMemory<byte>> pieces, bool isBudgetSpent)
+    private static List<string?> Parse(
+        IEnumerable<ReadOnlyMemory<byte>> pieces, bool isBudgetSpent, bool canWait = false)
     {
         var budget = new Budget(BudgetBytes);
         budget.Take(isBudgetSpent ? BudgetBytes : 0);
         var held = budget.Bytes;
         List<string?> messages = [];
-        using (var parser = new MessageParser(MessageBytesMax, FramesMax, budget))
+        using (var parser = new MessageParser(MessageBytesMax, FramesMax, budget) { CanWait = canWait })
         {
             foreach (var piece in pieces)
             {
-                for (var rest = piece; parser.TryRead(ref rest, out var message);)
+                for (var rest = piece; TryRead(parser, ref rest, out var message);)
                 {
                     messages.Add(Describe(message));
                 }
@@ -57,6 +59,23 @@ internal sealed class ZmtpTarget : FuzzTarget
         }
         Require(budget.Bytes == held, "a closed connection still holds a part of the budget");
         return messages;
+    }
+
+    /// <summary>A message without memory leaves and returns, as it does through the disk.</summary>
+    private static bool TryRead(MessageParser parser, ref ReadOnlyMemory<byte> input, out Message message)
+    {
+        while (!parser.TryRead(ref input, out message))
+        {
+            if (!parser.LacksMemory)
+            {
+                return false;
+            }
+            var received = parser.Received.ToArray();
+            parser.Withdraw();
+            parser.Reserve();
+            parser.PutBack(received);
+        }
+        return true;
     }
 
     private static string Describe(Message message)

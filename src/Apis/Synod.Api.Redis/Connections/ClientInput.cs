@@ -27,6 +27,12 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
     private long _restBytes;
     private bool _wasSliceFull;
 
+    /// <summary>Whether the last <see cref="TryTake"/> has found memory for none of its bytes.</summary>
+    private bool _lacksMemory;
+
+    /// <summary>Whether the input can hold more bytes than the memory of each connection covers.</summary>
+    private bool _hasReadAhead;
+
     /// <summary>The bytes that <see cref="Received"/> would have if no command had ended since the last read.</summary>
     private long _takenBytes;
 
@@ -63,21 +69,36 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
             return new ValueTask<ReadResult>(_failed);
         }
         // A command that returns from the disk waits for memory, so its connection must hold no other bytes.
-        return Received.IsLarge && _aheadBytes == 0
-            ? channel.ReadAsync(new OpenCommand(Received, Parser, budget))
+        if (_lacksMemory && !_hasReadAhead)
+        {
+            CountAhead(0);
+        }
+        return (Received.IsLarge || _lacksMemory) && _aheadBytes == 0
+            ? channel.ReadAsync(new OpenCommand(Received, Parser, budget) { LacksMemory = _lacksMemory })
             : channel.ReadAsync(isInRequest: Received.IsLarge);
     }
 
-    /// <summary>Moves bytes to <see cref="Received"/>. Returns false if there is no memory for them.</summary>
+    /// <summary>
+    /// Moves bytes to <see cref="Received"/>, as far as there is memory. Without any, the next read lets the command
+    /// wait on the disk. Returns false if that has not helped.
+    /// </summary>
     public bool TryTake(in ReadResult read)
     {
         var slice = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SliceBytesMax));
         CountAhead(read.Buffer.Length - slice.Length);
-        var fits = Received.TryAppend(slice, _aheadBytes + _restBytes);
-        _takenBytes += fits ? slice.Length : 0;
-        (HasEnded, _wasSliceFull) = (fits && read.IsCompleted && _aheadBytes == 0, slice.Length == SliceBytesMax);
-        channel.Input.AdvanceTo(fits ? slice.End : slice.Start);
-        return fits;
+        while (!Received.TryAppend(slice, _aheadBytes + _restBytes))
+        {
+            slice = slice.Slice(0, Received.RoomBytes);
+            CountAhead(read.Buffer.Length - slice.Length);
+        }
+        var hasLackedMemory = _lacksMemory;
+        _lacksMemory = slice.IsEmpty && _aheadBytes > 0;
+        _hasReadAhead &= _aheadBytes > 0;
+        _takenBytes += slice.Length;
+        _wasSliceFull = slice.Length == SliceBytesMax;
+        HasEnded = read.IsCompleted && _aheadBytes == 0;
+        channel.Input.AdvanceTo(slice.End);
+        return !(hasLackedMemory && _lacksMemory);
     }
 
     /// <summary>
@@ -119,6 +140,7 @@ internal sealed class ClientInput(ClientChannel channel, ByteBudget budget)
                 return;
             }
             hasEnded = read.IsCompleted;
+            _hasReadAhead = true;
             CountAhead(read.Buffer.Length);
             channel.Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }

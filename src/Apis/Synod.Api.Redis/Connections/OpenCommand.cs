@@ -11,7 +11,9 @@ internal sealed class OpenCommand(ReceiveBuffer buffer, RespParser parser, ByteB
 
     public ReadOnlySpan<byte> Received => buffer.Span;
 
-    public int MissingBytes => Math.Max(0, parser.EndOfOpenArgument - buffer.Span.Length);
+    public int MissingBytes => Math.Max(1, parser.EndOfOpenArgument - buffer.Span.Length);
+
+    public bool LacksMemory { get; init; }
 
     public void Release() => buffer.Release();
 

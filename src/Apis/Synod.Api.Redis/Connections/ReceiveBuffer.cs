@@ -19,6 +19,9 @@ internal sealed class ReceiveBuffer(ByteBudget budget)
     /// <summary>Whether the buffer has more than its smallest size.</summary>
     public bool IsLarge => _bytes.Length > BytesMin;
 
+    /// <summary>So many bytes are never refused.</summary>
+    public int RoomBytes => Math.Max(_bytes.Length - _end, BytesMin - Span.Length);
+
     /// <summary>Adds received bytes. The parser limits the length of a command, and thereby this buffer.</summary>
     /// <param name="received">The bytes.</param>
     /// <param name="aheadBytes">The other bytes that this connection holds in the budget.</param>

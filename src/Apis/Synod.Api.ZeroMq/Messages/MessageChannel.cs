@@ -23,12 +23,14 @@ internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metri
     public async Task ReadAllAsync(MessageParser parser, Func<Message, ValueTask> take)
     {
         channel.HoldsScarceInput = () => parser.IsBlockingOthers;
+        parser.CanWait = true;
         var open = new OpenMessage(parser, received);
         for (var hasEnded = false; !hasEnded && !parser.IsFaulty;)
         {
             var reading = parser.IsInMessage ? channel.ReadAsync(open) : channel.ReadAsync();
             var hasWaited = !reading.IsCompleted;
             var read = await reading.ConfigureAwait(false);
+            var bytes = 0L;
             foreach (var segment in read.Buffer)
             {
                 var rest = segment;
@@ -37,9 +39,15 @@ internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metri
                     channel.EndRequest();
                     await take(message).ConfigureAwait(false);
                 }
+                if (parser.LacksMemory)
+                {
+                    bytes += segment.Length - rest.Length;
+                    break;
+                }
+                bytes += segment.Length;
             }
-            (var bytes, hasEnded) = (read.Buffer.Length, read.IsCompleted);
-            channel.Input.AdvanceTo(read.Buffer.End);
+            hasEnded = read.IsCompleted && bytes == read.Buffer.Length;
+            channel.Input.AdvanceTo(read.Buffer.GetPosition(bytes));
             await channel.YieldAsync(bytes, hasWaited);
         }
     }

@@ -15,9 +15,15 @@ internal sealed class OpenMessage(MessageParser parser, ByteBudget budget) : IOp
 
     public int MissingBytes => parser.MissingBytes;
 
+    public bool LacksMemory => parser.LacksMemory;
+
     public void Release() => parser.Withdraw();
 
-    public Task ReserveAsync(int bytes, CancellationToken cancellation) => budget.WaitForTurnAsync(cancellation);
+    public async Task ReserveAsync(int bytes, CancellationToken cancellation)
+    {
+        await budget.WaitForTurnAsync(cancellation).ConfigureAwait(false);
+        parser.Reserve();
+    }
 
     public void Append(ReadOnlySpan<byte> bytes) => parser.PutBack(bytes);
 }

@@ -130,7 +130,7 @@ internal sealed class ClientChannel
     public ValueTask<ReadResult> ReadAsync(IOpenRequest request)
     {
         var reading = ReadAsync(isInRequest: true);
-        if ((reading.IsCompleted && _spill is null) || !RequestSpill.MayTake(request))
+        if ((reading.IsCompleted && _spill is null && !request.LacksMemory) || !RequestSpill.MayTake(request))
         {
             return reading;
         }

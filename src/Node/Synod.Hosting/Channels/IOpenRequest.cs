@@ -16,10 +16,13 @@ internal interface IOpenRequest
     /// <summary>The client has announced at least so many further bytes, and the API needs all to go on.</summary>
     int MissingBytes { get; }
 
+    /// <summary>Whether the API has found no memory for the next bytes. It refuses the request if that stays so.</summary>
+    bool LacksMemory { get; }
+
     /// <summary>Discards the received bytes, and returns their memory.</summary>
     void Release();
 
-    /// <summary>Waits until the request may take memory again.</summary>
+    /// <summary>Waits for memory, and takes it. The API then refuses none of these bytes.</summary>
     /// <param name="bytes">Those that were received or missing before the release.</param>
     /// <param name="cancellation">Ends the wait.</param>
     Task ReserveAsync(int bytes, CancellationToken cancellation);

@@ -9,10 +9,11 @@ namespace Synod.Hosting.Channels;
 /// <summary>
 /// Applies the <see cref="SlowClientRule"/> to one long request. It moves the request to the disk, collects the missing
 /// bytes there, and then returns it to its API. So other requests do not wait for a slow sender.
+/// A request that finds no memory takes the same way, so it holds none while it waits for other requests.
 /// </summary>
 internal sealed class RequestSpill(ClientChannel channel, ByteBudget budget)
 {
-    /// <summary>A shorter request stays in memory. The limit on connections bounds their sum.</summary>
+    /// <summary>A shorter request may keep its memory. The limit on connections bounds their sum.</summary>
     private const int KeptBytesMax = ClientOutbox.OwnBytes;
 
     /// <summary>A request returns at the end of each of its values, and each move copies all of it.</summary>
@@ -25,13 +26,14 @@ internal sealed class RequestSpill(ClientChannel channel, ByteBudget budget)
     /// <summary>Any thread may read it.</summary>
     public bool IsOnDisk => _isOnDisk;
 
-    public static bool MayTake(IOpenRequest request) => request.Budget.Spill is not null
-        && request.MissingBytes > 0 && request.Received.Length + request.MissingBytes > KeptBytesMax;
+    public static bool MayTake(IOpenRequest request) => request.Budget.Spill is not null && request.MissingBytes > 0
+        && (request.LacksMemory || request.Received.Length + request.MissingBytes > KeptBytesMax);
 
     /// <summary>Awaits a read. The request is in memory again afterwards, and the result follows its bytes.</summary>
     public async ValueTask<ReadResult> ReadAsync(IOpenRequest request, Task<ReadResult> reading)
     {
-        if (_moves == MovesMax || !(_rule.IsOverdue || await _rule.MustSpillAsync(reading).ConfigureAwait(false)))
+        var isDue = request.LacksMemory || _rule.IsOverdue;
+        if (_moves == MovesMax || !(isDue || await _rule.MustSpillAsync(reading).ConfigureAwait(false)))
         {
             return await reading.ConfigureAwait(false);
         }

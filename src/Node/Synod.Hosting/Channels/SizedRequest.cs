@@ -23,6 +23,8 @@ internal sealed class SizedRequest(
 
     public int MissingBytes => length - _filled;
 
+    public bool LacksMemory => false;
+
     /// <exception cref="EndOfStreamException">The input ends before the request.</exception>
     public async Task<byte[]> ReadAsync(ClientChannel channel)
     {

@@ -160,8 +160,9 @@ public sealed class ClientInputTests
         await pipe.Writer.WriteAsync(new byte[10_000]);
         await pipe.Writer.CompleteAsync();
         _budget.Take(BudgetBytes);
+        Assert.True(await input.TryTakeRestAsync());
         Assert.False(await input.TryTakeRestAsync());
-        Assert.False(input.HasEnded);
+        Assert.Equal((false, ReceiveBuffer.BytesMin), (input.HasEnded, input.Received.Span.Length));
         _budget.Return(BudgetBytes);
         Assert.True(input.TryTake(await input.ReadAsync()));
         Assert.Equal(10_000, input.Received.Span.Length);
@@ -199,6 +200,53 @@ public sealed class ClientInputTests
         Assert.Equal(values, values.Select((_, index) => input.Parser.Argument(input.Received.Span, index).ToArray()));
         input.Release();
         Assert.Equal((othersBytes, 0), (budget.Bytes, budget.Spill.Bytes));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_long_command_without_memory_waits_on_the_disk_and_is_not_refused_after_its_return()
+    {
+        var value = new byte[100_000];
+        new Random(1).NextBytes(value);
+        byte[] sent = [.. "*1\r\n$100000\r\n"u8, .. value, .. "\r\n"u8];
+        var budget = new ByteBudget(BudgetBytes) { Spill = new SpillFile(Path.GetTempPath(), NullLogger.Instance) };
+        var othersBytes = budget.Take(BudgetBytes + 1);
+        var input = InputOf(PipeReader.Create(new ReadOnlySequence<byte>(sent)), budget);
+        var parsing = ParseAsync(input);
+        using var deadline = new CancellationTokenSource(Deadline);
+        while (!parsing.IsCompleted && (budget.Spill.Bytes == 0 || budget.Bytes > othersBytes))
+        {
+            await Task.Delay(5, deadline.Token);
+        }
+        Assert.False(parsing.IsCompleted);
+
+        budget.Return(1);
+        Assert.True(await parsing.WaitAsync(Deadline));
+        Assert.Equal(value, input.Parser.Argument(input.Received.Span, 0).ToArray());
+        input.Release();
+        Assert.Equal((BudgetBytes, 0), (budget.Bytes, budget.Spill.Bytes));
+    }
+
+    [Fact]
+    [Checklist("30")]
+    public async Task A_long_command_without_memory_and_disk_is_refused()
+    {
+        _budget.Take(BudgetBytes);
+        byte[] sent = [.. "*1\r\n$100000\r\n"u8, .. new byte[100_000], .. "\r\n"u8];
+        Assert.False(await ParseAsync(InputOf(PipeReader.Create(new ReadOnlySequence<byte>(sent)))));
+    }
+
+    /// <summary>Returns false if the first command is refused.</summary>
+    private static async Task<bool> ParseAsync(ClientInput input)
+    {
+        while (input.Parser.Read(input.Received.Span) == ParseStatus.Incomplete)
+        {
+            if (!input.TryTake(await input.ReadAsync()))
+            {
+                return false;
+            }
+        }
+        return true;
     }
 
     private ClientInput InputOf(PipeReader reader, ByteBudget? budget = null)
