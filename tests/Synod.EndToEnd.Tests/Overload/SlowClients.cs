@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Synod.EndToEnd.Tests.Overload;
 
-/// <summary>Clients of one port that read long values at about 256 KiB/s, or write one at a quarter of that.</summary>
+/// <summary>Clients of one port that read long values at about 256 KiB/s, or write one at an eighth of that.</summary>
 internal sealed class SlowClients(ClientPort port) : IDisposable
 {
     private const int StepBytes = 64 << 10;
@@ -43,7 +43,7 @@ internal sealed class SlowClients(ClientPort port) : IDisposable
         var isEnding = false;
         var sending = RunAsync(async () =>
         {
-            var end = Math.Min(Math.Max(quickBytes, sent + (StepBytes / 4)), request.Length - WithheldBytes);
+            var end = Math.Min(Math.Max(quickBytes, sent + (StepBytes / 8)), request.Length - WithheldBytes);
             await client.SendAsync(request.AsMemory(sent..end), _ends.Token);
             sent = end;
             return !Volatile.Read(ref isEnding);
