@@ -229,8 +229,6 @@ REGISTER_BUGS = [
     ("rescan without a write", "after a change of members, a value that two members hold is not written again", [
         (REGISTERS + "Membership/RescanWalk.cs", "if (!IsWritten(newest.Accepted, holders))",
          "if (!IsWritten(newest.Accepted, holders) && !(holders.Count > 1 && BUG))"),
-        (REGISTERS + "Membership/RescanWalk.cs", "&& entry.Accepted.Round > survey.HighestOldRound)",
-         "&& (entry.Accepted.Round > survey.HighestOldRound || BUG))"),
         (REGISTERS + "Moves/MovedRegister.cs", "Value: { } found }", "Value: { } found } && !(Holders.Count > 1 && BUG)"),
         (REGISTERS + "Membership/RescanWalk.cs", "=> !register.IsChosen &&",
          "=> !register.IsChosen && !(register.Holders.Count > 1 && BUG) &&")]),

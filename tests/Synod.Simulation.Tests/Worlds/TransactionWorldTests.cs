@@ -33,6 +33,11 @@ public sealed class TransactionWorldTests(ITestOutputHelper output)
     public void The_running_time_at_the_beginning_of_a_segment_is_durable() =>
         Assert.Empty(TransactionWorld.Run(648747055826).Violations);
 
+    /// <summary>Rivals leave a register under new ballots on a quorum, and none of these is chosen.</summary>
+    [Fact]
+    public void A_rescan_writes_a_register_whose_new_ballots_differ() =>
+        Assert.Empty(TransactionWorld.Run(385487015072).Violations);
+
     [Fact]
     public void The_same_seed_gives_the_same_run() => Assert.Equal(
         TransactionWorld.Run(3).Registers.Scheduler.TraceHash, TransactionWorld.Run(3).Registers.Scheduler.TraceHash);

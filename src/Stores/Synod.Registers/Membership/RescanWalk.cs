@@ -1,5 +1,6 @@
 using Synod.Paxos;
 using Synod.Registers.Changes;
+using Synod.Registers.Contents;
 using Synod.Registers.Core;
 using Synod.Registers.Messages;
 using Synod.Registers.Moves;
@@ -183,10 +184,9 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
         var position = new int[listing.Pages.Length];
         while (ScanExchange.TryLowest(listing.Pages, position, out var key))
         {
-            var holders = HoldersOfNewBallots(listing.Pages, position, key.Span);
-            var newest = ScanExchange.TakeNewest(listing.Pages, position, key, out _);
+            var newest = ScanExchange.TakeNewest(listing.Pages, position, key, out var holders);
             entries.Add(newest);
-            if (!IsWritten(newest.Accepted, holders))
+            if (!IsWritten(newest.Accepted, WithOwnVote(holders, newest)))
             {
                 unwritten.Enqueue(newest);
             }
@@ -203,27 +203,18 @@ internal sealed class RescanWalk(RegisterContext context, ChangeRounds rounds, S
     }
 
     /// <summary>
-    /// Their ballots may differ, as they do while a client writes. Each value under a new ballot follows all that the
-    /// old members have chosen.
+    /// The own page is a round trip older than the others, so it can lack the write of a busy client. Without this, the
+    /// rescan would outbid that client for a register that is written.
     /// </summary>
-    private MemberSet HoldersOfNewBallots(ScanPage?[] pages, int[] position, ReadOnlySpan<byte> key)
-    {
-        var holders = MemberSet.Empty;
-        for (var place = 0; place < pages.Length; place++)
-        {
-            if (pages[place] is { } page && position[place] < page.Entries.Count
-                && page.Entries[position[place]] is var entry && entry.Key.Span.SequenceEqual(key)
-                && entry.Accepted.Round > survey.HighestOldRound)
-            {
-                holders = holders.With(place);
-            }
-        }
-        return holders;
-    }
+    private MemberSet WithOwnVote(MemberSet holders, in ScanEntry entry) =>
+        context.Acceptor.AcceptedOf(entry.Key.Span) == entry.Accepted
+        && context.Acceptor.IsDurable(KeyHash.Of(entry.Key.Span))
+            ? holders.With(context.Configuration.PlaceOf(context.Self))
+            : holders;
 
     /// <summary>
-    /// Whether a quorum of the new members holds a register. A read without a write is not enough, also for a
-    /// deleted one: they could have missed the value that the old members hold.
+    /// Whether the new members have chosen a register. A read without a write is not enough, also for a deleted one:
+    /// they could have missed the value that the old members hold.
     /// </summary>
     private bool IsWritten(Ballot newest, MemberSet holders) =>
         newest.Round > survey.HighestOldRound && context.Configuration.Quorums.IsPhase2Quorum(holders);
