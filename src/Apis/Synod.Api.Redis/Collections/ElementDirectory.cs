@@ -48,7 +48,7 @@ internal sealed class ElementDirectory(ArraySegment<byte> stored)
     /// <summary>Counts a search. Returns the elements by their names, or null while walks are cheaper.</summary>
     public NameIndex? NamesFor(StoredElements searcher)
     {
-        if (_names is null && Interlocked.Increment(ref _searches) == SearchesMax)
+        if (_names is null && Interlocked.Increment(ref _searches) >= SearchesMax)
         {
             var elements = searcher.InOrder;
             var names = new NameIndex(element => Entries.EntryAt(_stored.Array!, element), elements.Length, work: null);

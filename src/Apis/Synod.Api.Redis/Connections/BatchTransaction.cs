@@ -1,5 +1,6 @@
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Transactions;
+using Synod.Contracts;
 using Synod.Registers;
 using Synod.Registers.Requests;
 
@@ -100,7 +101,7 @@ internal sealed class BatchTransaction : ICallGroup
                         : sequences[i].HasOneCall ? outcomes[i] : PartChange.TakeAnswer(outcomes[i], ref next));
                 }
             }
-            owner._batch.RequestEnded();
+            owner._batch.RequestEnded(isShort: outcomes.All(static outcome => outcome.Length <= ThreadPolicy.BytesMax));
         }
 
         public override void Fail(RegisterFailure failure) => owner.Fail(failure);
@@ -150,7 +151,7 @@ internal sealed class BatchTransaction : ICallGroup
             {
                 ((KeyRead)owner.Calls[i]).TakeState(_states[registerOf[i]]);
             }
-            owner._batch.RequestEnded();
+            owner._batch.RequestEnded(isShort: _states.All(static state => KeyRead.IsShortString(state)));
         }
 
         public override void Fail(RegisterFailure failure) => owner.Fail(failure);

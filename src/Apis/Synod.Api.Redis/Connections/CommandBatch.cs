@@ -50,6 +50,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     /// <summary>The number of replies that are written.</summary>
     private int _written;
 
+    /// <summary>Whether the last answer about a collection was quick. Otherwise the next one is not tried so.</summary>
+    private bool _wasAnswerQuick;
+
     // These three describe the last start.
     private readonly List<KeyRead> _reads = [];
     private bool _isOneCommand;
@@ -68,6 +71,9 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
 
     /// <inheritdoc cref="RunningRequests.IsShort"/>
     public bool IsShort => _running.IsShort;
+
+    /// <summary>Whether a short answer about a collection would spare the connection a change of threads.</summary>
+    public bool WantsQuickAnswer => _wasAnswerQuick && _running.EndsInline;
 
     private ChangeWindow ReusedWindow => field ??= new(() => RequestEnded());
 
@@ -151,6 +157,8 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
 
     /// <summary>Counts the work for the answer of a read.</summary>
     public void CountRead(long steps) => _readSteps += steps;
+
+    public void NoteCollectionAnswer(bool isQuick) => _wasAnswerQuick = isQuick;
 
     /// <summary>Lets other connections run if the last answers took much work.</summary>
     public async ValueTask YieldAfterWorkAsync()

@@ -136,8 +136,14 @@ internal sealed class KeyRead(
     CommandBatch batch, ReadOnlyMemory<byte> key, Command command, CommandSpec function, AnswerSize? size = null)
     : ReadRequest(key), IKeyCall
 {
+    /// <summary>A quick answer has about 20,000 steps, which is less than one change of a large collection.</summary>
+    private const int QuickHalvings = 9;
+
     [ThreadStatic]
     private static AnswerBuffer? s_answer;
+
+    [ThreadStatic]
+    private static AnswerBuffer? s_quickAnswer;
 
     private RegisterView _state;
     private ReadOnlyMemory<byte> _answer;
@@ -181,6 +187,10 @@ internal sealed class KeyRead(
     /// <inheritdoc/>
     public RegisterRequest Request => this;
 
+    /// <summary>The answer about a collection can be much longer than the collection.</summary>
+    public static bool IsShortString(in RegisterView state) => state.Payload.GetValueOrDefault().Span
+        is [] or { Length: <= ThreadPolicy.BytesMax } and [(byte)ValueKind.String, ..];
+
     /// <inheritdoc/>
     public void TakeAnswer(ReadOnlyMemory<byte> answer) => (_answer, HasEnded) = (answer, true);
 
@@ -210,9 +220,7 @@ internal sealed class KeyRead(
     public override void Done(in RegisterView state)
     {
         TakeState(state);
-        // The answer about a collection can be much longer than the collection.
-        batch.RequestEnded(isShort: state.Payload.GetValueOrDefault().Span
-            is [] or { Length: <= ThreadPolicy.BytesMax } and [(byte)ValueKind.String, ..]);
+        batch.RequestEnded(isShort: IsShortString(state) || (batch.WantsQuickAnswer && TryAnswerQuickly()));
     }
 
     /// <inheritdoc/>
@@ -235,8 +243,7 @@ internal sealed class KeyRead(
             reply.Raw(_answer.Span);
             return;
         }
-        var register = new RegisterEdit(_state, command.Arguments.Now) { IsOfRead = true };
-        register.SetSeed((ulong)Random.Shared.NextInt64());
+        var register = Open(halvings: 0);
         if (register.Kind is ValueKind.String)
         {
             function.Function!(register, command.Arguments, reply);
@@ -254,6 +261,7 @@ internal sealed class KeyRead(
     {
         ReleaseValue();
         size?.Add(-_bytes);
+        _answer = default;
         (Failure, HasEnded, HasState) = (null, false, false);
         return _bytes;
     }
@@ -263,6 +271,38 @@ internal sealed class KeyRead(
     {
         batch.Held.Release(_state.Payload.GetValueOrDefault().Length);
         _state = default;
+    }
+
+    private RegisterEdit Open(int halvings)
+    {
+        var register = new RegisterEdit(_state, command.Arguments.Now) { IsOfRead = true, Halvings = halvings };
+        register.SetSeed((ulong)Random.Shared.NextInt64());
+        return register;
+    }
+
+    /// <summary>Answers about a collection on the thread of the registers, if that takes little work and room.</summary>
+    private bool TryAnswerQuickly()
+    {
+        if (_state.Payload is not { Span: [not (byte)ValueKind.String, ..] })
+        {
+            return false;
+        }
+        var answer = s_quickAnswer ??= new AnswerBuffer(ThreadPolicy.BytesMax);
+        answer.Clear();
+        try
+        {
+            var reply = new ReplyWriter(answer) { Protocol = command.Arguments.Protocol };
+            function.Function!(Open(QuickHalvings), command.Arguments, reply);
+        }
+#pragma warning disable CA1031 // The connection runs the command again with its whole budget, and meets any defect.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return false;
+        }
+        _answer = answer.Written.ToArray();
+        ReleaseValue();
+        return true;
     }
 
     /// <summary>
@@ -276,6 +316,8 @@ internal sealed class KeyRead(
         {
             function.Function!(register, command.Arguments, new ReplyWriter(answer) { Protocol = reply.Protocol });
             reply.Raw(answer.Written);
+            batch.NoteCollectionAnswer(isQuick: answer.Written.Length <= ThreadPolicy.BytesMax
+                && register.Steps <= WorkBudget.StepsMax >> QuickHalvings);
         }
         catch (AnswerTooLongException)
         {

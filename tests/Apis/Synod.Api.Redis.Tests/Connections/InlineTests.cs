@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Collections.Concurrent;
+using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Redis.Changes;
 using Synod.Api.Redis.Connections;
@@ -61,7 +63,7 @@ public sealed class InlineTests : IAsyncLifetime, IRegisterNode
     [InlineData("SET", 10, true)]
     [InlineData("SET", 3000, false)]
     [InlineData("SADD", 10, false)]
-    public async Task Only_a_short_string_is_answered_on_the_thread_of_the_core(string write, int bytes, bool isInline)
+    public async Task A_first_read_ends_on_the_thread_of_the_core_only_for_a_short_string(string write, int bytes, bool isInline)
     {
         RunsOnPool(write, "key", new string('v', bytes));
         var batch = new CommandBatch(this, new ByteBudget(long.MaxValue));
@@ -71,6 +73,42 @@ public sealed class InlineTests : IAsyncLifetime, IRegisterNode
         var continuesOnPool = ContinuesOnPoolAsync(batch);
         EndNextRequest();
         Assert.Equal(isInline, !await continuesOnPool);
+    }
+
+    [Theory]
+    [InlineData("HGET small field", "$5\r\nvalue\r\n", true)]
+    [InlineData("HSTRLEN large long", ":3000\r\n", true)]
+    [InlineData("HGET large long", "$3000\r\n", false)]
+    [InlineData("HLEN many", ":20000\r\n", false)]
+    public async Task After_a_quick_read_of_a_collection_the_core_answers_the_next_if_it_is_quick_too(
+        string read, string answer, bool isInline)
+    {
+        RunsOnPool("HSET", "small", "field", "value");
+        RunsOnPool("HSET", "large", "long", new string('v', 3000));
+        RunsOnPool(["HSET", "many", .. Enumerable.Range(0, 20_000).SelectMany(static n => new[] { $"{n}", "v" })]);
+        var batch = new CommandBatch(this, new ByteBudget(long.MaxValue));
+        Assert.Equal((":1\r\n", false), await ReadAsync(batch, "HLEN small"));
+
+        var result = await ReadAsync(batch, read);
+
+        Assert.StartsWith(answer, result.Answer, StringComparison.Ordinal);
+        Assert.Equal((isInline, 0), (result.IsInline, batch.Held.Bytes));
+    }
+
+    private async Task<(string Answer, bool IsInline)> ReadAsync(CommandBatch batch, string read)
+    {
+        var words = read.Split(' ').Select(static word => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(word));
+        var command = Command.Of(2, 0, [.. words]);
+        var call = new KeyRead(batch, command.Memory(1), command, CommandTable.Find(command.Arguments[0])!);
+        batch.Add((IPendingReply)call);
+        batch.Add(call);
+        batch.TryStart();
+        var continuesOnPool = ContinuesOnPoolAsync(batch);
+        EndNextRequest();
+        var isInline = !await continuesOnPool;
+        var answer = new ArrayBufferWriter<byte>();
+        Assert.True(batch.TryWriteReply(new ReplyWriter(answer)));
+        return (Encoding.ASCII.GetString(answer.WrittenSpan), isInline);
     }
 
     private static async Task<bool> ContinuesOnPoolAsync(CommandBatch batch)
