@@ -6,7 +6,23 @@ namespace Synod.Server.Setup;
 internal static class InstallationRules
 {
     public static string? Refusal(Installation wanted) =>
-        OfOtherData(wanted) ?? OfFolder(wanted) ?? OfFounding(wanted) ?? OfProgram(wanted);
+        OfWrongFolder(wanted) ?? OfMovedData(wanted) ?? OfFounding(wanted) ?? OfProgram(wanted);
+
+    /// <summary>A deployment checks this for all machines before its first step.</summary>
+    public static string? OfWrongFolder(Installation wanted) => OfOtherData(wanted) ?? OfFolder(wanted);
+
+    /// <summary>The remedy stops the member, so a deployment names it only when it is that member's turn.</summary>
+    public static string? OfMovedData(Installation wanted)
+    {
+        if (wanted is not { Present: { } present, HasData: false })
+        {
+            return null;
+        }
+        var name = wanted.Settings[ServeSettings.Name];
+        var stop = wanted.IsRunning ? $"run synod member drain {name}, stop it, and " : "";
+        return $"the data of {name} is in {present[ServeSettings.DataDirectory]}, where the folder does not look. "
+            + $"First {stop}move the data to {wanted.Settings[ServeSettings.DataDirectory]}";
+    }
 
     private static string? OfOtherData(Installation wanted)
     {
@@ -20,16 +36,11 @@ internal static class InstallationRules
                 ? $"the directory {data} is not empty; name a new or empty one"
                 : null;
         }
-        var owner = $"{present.GetValueOrDefault(ServeSettings.DataDirectory)} has the member "
-            + present.GetValueOrDefault(ServeSettings.Name);
-        if (!wanted.IsSameMember(present))
-        {
-            return $"{owner}, but the folder is for another member or cluster. If that member is no longer needed, "
-                + "stop it, and move its data away";
-        }
-        return wanted.HasData
+        return wanted.IsSameMember(present)
             ? null
-            : $"{owner}, but the folder would start it without its data. Stop it, and move the data to {data} first";
+            : $"{present[ServeSettings.DataDirectory]} has the member {present.GetValueOrDefault(ServeSettings.Name)}, "
+                + "but the folder is for another member or cluster. If that member is no longer needed, stop it, and "
+                + "move its data away";
     }
 
     private static string? OfFolder(Installation wanted)

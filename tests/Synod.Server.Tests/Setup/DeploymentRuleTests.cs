@@ -60,10 +60,22 @@ public sealed class DeploymentRuleTests
     [Fact]
     public void A_member_that_hangs_goes_first_and_needs_no_drain()
     {
-        var state = Running("n1", "n2", "n3");
-        state = state with { Cluster = state.Cluster! with { Weaknesses = [new("n2", IsDown: true, "")] } };
+        var state = WithDown("n2", Running("n1", "n2", "n3"));
 
         Assert.Equal(new DeploymentStep(StepKind.Restart, "n2", "a setting"), DeploymentPlanner.Plan(state)[0]);
+    }
+
+    [Fact]
+    public void The_operator_is_asked_to_stop_a_member_only_at_full_strength()
+    {
+        var state = Running("n1", "n2", "n3");
+        var unmoved = state.Members.Select(static each => each with { Obstacle = $"stop {each.Name}" }).ToList();
+        var moved = new MachineState("n1") { HasData = true };
+
+        Assert.Equal([new(StepKind.Stop, Detail: "stop n1")], DeploymentPlanner.Plan(state with { Members = unmoved }));
+        Assert.Equal(
+            [StepKind.Start, StepKind.Wait, StepKind.Stop],
+            KindsOf(WithDown("n1", state with { Members = [moved, .. unmoved[1..]] })));
     }
 
     [Fact]
@@ -114,6 +126,9 @@ public sealed class DeploymentRuleTests
     {
         Cluster = new ClusterState(names, [], []),
     };
+
+    private static DeploymentState WithDown(string name, DeploymentState state) =>
+        state with { Cluster = state.Cluster! with { Weaknesses = [new(name, IsDown: true, "")] } };
 
     private static List<StepKind> KindsOf(DeploymentState state) =>
         DeploymentPlanner.Plan(state).ConvertAll(static step => step.Kind);

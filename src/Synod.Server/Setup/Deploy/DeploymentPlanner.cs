@@ -35,7 +35,7 @@ internal static class DeploymentPlanner
         List<DeploymentStep> steps =
         [
             .. Founding(state),
-            .. reached.Except(running).Select(static member => new DeploymentStep(StepKind.Start, member.Name)),
+            .. reached.Except(running).Select(static member => WithSettings(StepKind.Start, member)),
             .. Certificates(state, running),
             .. Membership(state),
             .. from member in running
@@ -141,9 +141,13 @@ internal static class DeploymentPlanner
         {
             var isDown = weaknesses.Any(each => each.Member == member.Name && each.IsDown);
             var kind = hasSpare && !isForced && !isDown ? StepKind.DrainAndRestart : StepKind.Restart;
-            yield return new(kind, member.Name, string.Join(", ", member.Changes));
+            yield return WithSettings(kind, member, string.Join(", ", member.Changes));
         }
     }
+
+    /// <summary>A step that installs the settings of the folder.</summary>
+    private static DeploymentStep WithSettings(StepKind kind, MachineState member, string detail = "") =>
+        member.Obstacle is { } obstacle ? Stop(obstacle) : new(kind, member.Name, detail);
 
     private static List<DeploymentStep> WaitForStrength(DeploymentState state, string? except = null) =>
         state.Cluster switch

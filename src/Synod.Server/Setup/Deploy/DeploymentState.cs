@@ -16,6 +16,9 @@ internal sealed record MachineState(string Name)
     /// <summary>The differences that need a restart, in words for the operator.</summary>
     public IReadOnlyList<string> Changes { get; init; } = [];
 
+    /// <summary>What the operator must do before the member can get its new settings; otherwise null.</summary>
+    public string? Obstacle { get; init; }
+
     public bool HasOldCertificates { get; init; }
 
     public bool HasOldMemberList { get; init; }

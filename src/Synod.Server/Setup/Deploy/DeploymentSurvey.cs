@@ -165,9 +165,9 @@ internal sealed class DeploymentSurvey(
             member => _machines[member].Facts with { Revoked = revoked });
         foreach (var (member, facts) in machines)
         {
-            // A new member has no folder yet, and the deployment stops the service before it replaces the program.
+            // A new member has no folder yet, and so no stamp.
             var stamp = Plan.Members.Contains(member) && facts.Stamp.Own != 0 ? facts.InstalledStamp : 0;
-            if ((InstallationRules.Refusal(facts with { InstalledStamp = stamp, ReplacesProgram = false })
+            if ((InstallationRules.OfWrongFolder(facts with { InstalledStamp = stamp })
                 ?? MachineRules.OfProgram(facts, options)) is { } refusal)
             {
                 throw Refusal($"{member.Name} on {member.Host}: {refusal}");

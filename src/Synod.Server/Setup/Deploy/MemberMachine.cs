@@ -45,11 +45,13 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
             ReplacesProgram = !Facts.HasPackage && program?.IsInstalledOn(Facts) == false,
         };
         var name = files.Settings[ServeSettings.Name];
+        var obstacle = InstallationRules.OfMovedData(Facts);
         return new MachineState(name)
         {
             IsRunning = Facts.IsRunning,
-            HasData = Facts.HasData,
-            HasBegun = Facts.HasBegun,
+            HasData = Facts.HasData || obstacle is not null,
+            HasBegun = Facts.HasBegun || obstacle is not null,
+            Obstacle = obstacle,
             Changes = [.. Changes()],
             HasOldCertificates = MemberFiles.CertificateNamesOf(name).Any(file =>
                 !Facts.HasFile($"{Installation.CertificatesDirectory}/{file}", files.DigestOf($"certs/{file}"))),
