@@ -73,10 +73,11 @@ internal sealed class DeploymentSurvey(
             _machines.TryAdd(member, new MemberMachine(remotes[member.Host], options.Program));
             states[member] = await _machines[member].LookAsync(_files[member], stamp).ConfigureAwait(false);
         }
+        // A cluster and its restored copy have one authority. The folder must not follow the answers of the other.
         _running =
         [
             .. from member in Plan.Members
-               where states[member].IsRunning
+               where RunsOwnService(member)
                orderby Plan.Removing.Contains(member.Name) || !states[member].HasData
                select member,
         ];
