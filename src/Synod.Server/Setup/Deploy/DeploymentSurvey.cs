@@ -38,6 +38,7 @@ internal sealed class DeploymentSurvey(
             state = await LookAtMachinesAsync(members).ConfigureAwait(false);
             var (weaknesses, outdated) = await Cluster.CheckAsync().ConfigureAwait(false);
             Trust = await Cluster.AskTrustAsync().ConfigureAwait(false);
+            weaknesses.AddRange(await ClosedPortsAsync(state, members, weaknesses).ConfigureAwait(false));
             weaknesses.AddRange(UnloadedCertificates(state));
             _wasStrong |= weaknesses.Count == 0;
             state = state with
@@ -126,6 +127,36 @@ internal sealed class DeploymentSurvey(
             stamps[member] = FolderStamp.Read(folder.FolderOfMember(member.Name));
         }
         return stamps;
+    }
+
+    /// <summary>
+    /// The check cannot see a setting that shuts the clients out, so that would reach every member. A member with old
+    /// certificates is not asked, because it can refuse those of the folder.
+    /// </summary>
+    private async Task<IEnumerable<Weakness>> ClosedPortsAsync(
+        DeploymentState state, IList<Member> members, List<Weakness> known)
+    {
+        var calls =
+            from member in _running
+            join machine in state.Members on member.Name equals machine.Name
+            where !machine.HasOldCertificates && !known.Exists(each => each.Member == member.Name)
+            where members.Any(each => each.Name == member.Name && !each.IsLearner)
+            select CallAsync(member);
+        return (await Task.WhenAll(calls).ConfigureAwait(false)).OfType<Weakness>();
+
+        async Task<Weakness?> CallAsync(PlannedMember member)
+        {
+            try
+            {
+                await new ClusterAccess(folder.CertificatesDirectory, [member], cancellation)
+                    .ListAsync(withLeaving: false).ConfigureAwait(false);
+                return null;
+            }
+            catch (ClusterException e)
+            {
+                return new Weakness(member.Name, IsDown: false, $"{member.Name} does not serve clients: {e.Message}");
+            }
+        }
     }
 
     /// <summary>A restart would take files that the running member has refused.</summary>
