@@ -112,10 +112,12 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
     /// <summary>Leaves a machine alone that has got another member since.</summary>
     public async Task DisableAsync()
     {
+        // A removed member has ended with the exit code 2, which systemd shows as a failure.
+        const string Reset = $"! systemctl -q is-failed {Unit} || systemctl reset-failed {Unit}";
         if (Facts.IsSameMember(Facts.InstalledSettings))
         {
             _isSurveyed = false;
-            await shell.RunAsync([["systemctl", "disable", "--now", Unit]]).ConfigureAwait(false);
+            await shell.RunAsync([["systemctl", "disable", "--now", Unit], ["sh", "-c", Reset]]).ConfigureAwait(false);
         }
     }
 
