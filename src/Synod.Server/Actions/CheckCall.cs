@@ -39,18 +39,20 @@ internal sealed class CheckCall(IReadOnlyList<Uri> endpoints, TimeSpan timeout, 
         return null;
     }
 
+    public static Finding FindingOf(JsonElement json) =>
+        new(Text(json, "check"), Text(json, "member"), Text(json, "problem"), Text(json, "remedy"));
+
     private static CheckView Read(byte[] page)
     {
         using var document = JsonDocument.Parse(page);
         var root = document.RootElement;
-        var findings = root.GetProperty("findings").EnumerateArray().Select(static each => new Finding(
-            Text(each, "check"), Text(each, "member"), Text(each, "problem"), Text(each, "remedy")));
+        var findings = root.GetProperty("findings").EnumerateArray().Select(FindingOf);
         return root.TryGetProperty("endpoints", out var urls)
             ? new(Text(root, "member"), [.. findings], [.. urls.EnumerateArray().Select(static url => url.ToString())])
             : new("", [.. findings], []);
-
-        static string Text(JsonElement parent, string name) => parent.GetProperty(name).GetString() ?? "";
     }
+
+    private static string Text(JsonElement parent, string name) => parent.GetProperty(name).GetString() ?? "";
 
     /// <summary>A login that was given for TLS never goes to an announced address without it.</summary>
     private IEnumerable<Uri> AddressesBeside(CheckView view) => endpoints.Concat(

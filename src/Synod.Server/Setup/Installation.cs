@@ -128,10 +128,14 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
 
     public bool HasFile(string path, string? digest) => Digests.Contains($"{digest}  {path}");
 
-    /// <summary>Whether other settings are those of the same member in the same cluster.</summary>
-    public bool IsSameMember(IReadOnlyDictionary<string, string> other) =>
-        new[] { ServeSettings.Name, ServeSettings.InitialClusterToken }
-            .All(key => other.GetValueOrDefault(key) == Settings.GetValueOrDefault(key));
+    /// <summary>
+    /// Whether the machine's settings are those of the same member in the same cluster. Settings without a name are
+    /// broken, so the stamp of the cluster decides for them.
+    /// </summary>
+    public bool IsSameMember(IReadOnlyDictionary<string, string> other) => other.ContainsKey(ServeSettings.Name)
+        ? new[] { ServeSettings.Name, ServeSettings.InitialClusterToken }
+            .All(key => other.GetValueOrDefault(key) == Settings.GetValueOrDefault(key))
+        : InstalledStamp != 0;
 
     /// <summary>A running member knows the others from its data, so their list needs no restart.</summary>
     public IEnumerable<string> ChangedSettings(IReadOnlyDictionary<string, string> other) =>

@@ -33,7 +33,8 @@ internal sealed class MachineSurvey(string machine, Func<string, Task<string>> r
     {
         var data = wanted.Settings[ServeSettings.DataDirectory];
         var backups = wanted.Settings.GetValueOrDefault(BackupSettings.Folder);
-        var present = await ReadSettingsAsync().ConfigureAwait(false);
+        var stamp = FolderStamp.Parse(await ReadAsync(wanted.StampFile).ConfigureAwait(false));
+        var present = await ReadPresentAsync(isOfThisCluster: stamp != 0).ConfigureAwait(false);
         var hasMember = present.TryGetValue(ServeSettings.DataDirectory, out var presentData)
             && await HasMemberAsync(presentData).ConfigureAwait(false);
         var hasPackage = await HasAsync($"/lib/systemd/system/{Installation.UnitName}").ConfigureAwait(false);
@@ -54,10 +55,22 @@ internal sealed class MachineSurvey(string machine, Func<string, Task<string>> r
             IsRunning = await IsRunningAsync().ConfigureAwait(false),
             FoundedFrom = await ReadAsync(wanted.FoundedFile).ConfigureAwait(false),
             PreparedFrom = await ReadAsync(wanted.PreparedFile).ConfigureAwait(false),
-            InstalledStamp = FolderStamp.Parse(await ReadAsync(wanted.StampFile).ConfigureAwait(false)),
+            InstalledStamp = stamp,
             Revoked = await ReadRevokedAsync(data).ConfigureAwait(false),
             Digests = await ReadDigestsAsync().ConfigureAwait(false),
         };
+    }
+
+    private async Task<Dictionary<string, string>> ReadPresentAsync(bool isOfThisCluster)
+    {
+        try
+        {
+            return await ReadSettingsAsync().ConfigureAwait(false);
+        }
+        catch (UserErrorException) when (isOfThisCluster)
+        {
+            return []; // Every setting then differs, so the plan names them, and the file is replaced.
+        }
     }
 
     private async Task<bool> HasAsync(string path) =>

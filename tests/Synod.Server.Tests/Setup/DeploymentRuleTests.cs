@@ -1,3 +1,4 @@
+using Synod.Server.CommandLine;
 using Synod.Server.Setup;
 using Synod.Server.Setup.Deploy;
 
@@ -76,6 +77,39 @@ public sealed class DeploymentRuleTests
         Assert.Equal(
             [StepKind.Start, StepKind.Wait, StepKind.Stop],
             KindsOf(WithDown("n1", state with { Members = [moved, .. unmoved[1..]] })));
+    }
+
+    [Fact]
+    public void Settings_are_repaired_once_and_no_member_restarts_while_they_are_refused()
+    {
+        var state = Running("n1", "n2", "n3");
+        var broken = state.Members[2] with { SettingsProblem = "a file is missing" };
+
+        Assert.Equal(StepKind.Repair, KindsOf(state with { Members = [.. state.Members.Take(2), broken] })[0]);
+        Assert.Equal(
+            new DeploymentStep(StepKind.Wait, Detail: "n3: a file is missing"),
+            DeploymentPlanner.Plan(
+                state with { Members = [.. state.Members.Take(2), broken with { WasRepaired = true }] })[0]);
+    }
+
+    [Fact]
+    public async Task Unreadable_settings_are_replaced_only_on_a_machine_of_this_cluster()
+    {
+        var own = await SurveyAsync(stamp: "7");
+
+        Assert.True(own.IsSameMember(own.InstalledSettings));
+        Assert.Equal(["data-dir", "name"], own.ChangedSettings(own.InstalledSettings));
+        Assert.False((own with { InstalledStamp = 0 }).IsSameMember(own.InstalledSettings));
+        await Assert.ThrowsAsync<UserErrorException>(() => SurveyAsync(stamp: ""));
+
+        static Task<Installation> SurveyAsync(string stamp) => new MachineSurvey("n1", line => Task.FromResult(
+            line.Split(' ') switch
+            {
+                ["head", .., Installation.SettingsFile] => "name: [",
+                ["head", .., var file] when file == s_machine.StampFile => stamp,
+                [_, "test", ..] => "yes",
+                _ => "",
+            })).CompleteAsync(s_machine);
     }
 
     [Fact]

@@ -60,7 +60,7 @@ internal sealed class DeploymentWorld(int seed, Func<DeploymentState, Deployment
             Assert.True(turn < CalmTurnsMax, $"seed {seed}: the deployment does not end");
         }
         Assert.All(_members, each => Assert.True(
-            each is { IsReady: true, Votes: true }
+            each is { IsReady: true, Votes: true, HasBrokenSettings: false }
             && each.Settings == _settings && each.Certificates == _certificates));
         Assert.All(_machines.Values.Except(_members), static each => Assert.False(each.IsEnabled));
         Assert.True(_plan is { Adding: [], Removing: [], Retired: [] });
@@ -107,6 +107,9 @@ internal sealed class DeploymentWorld(int seed, Func<DeploymentState, Deployment
                 break;
             case < 13 when _hasBegun && _members.TrueForAll(static each => each.HasData) && _plan.Removing is []:
                 machine.Lose(keepsSystemDisk: _random.Next(2) == 0);
+                break;
+            case 13:
+                machine.HasBrokenSettings = true;
                 break;
         }
     }
@@ -185,6 +188,7 @@ internal sealed class DeploymentWorld(int seed, Func<DeploymentState, Deployment
             HasData = machine.HasData,
             HasBegun = facts.HasBegun,
             Changes = machine.Settings == _settings ? [] : ["a setting"],
+            SettingsProblem = machine.HasBrokenSettings && HasMajority ? "broken" : null,
             HasOldCertificates = machine.Certificates != _certificates,
         };
     }
@@ -207,6 +211,9 @@ internal sealed class DeploymentWorld(int seed, Func<DeploymentState, Deployment
                 break;
             case StepKind.Refresh:
                 machine.Certificates = _certificates;
+                break;
+            case StepKind.Repair:
+                machine.HasBrokenSettings = false;
                 break;
             case StepKind.Add:
                 _members.Add(machine);
@@ -261,6 +268,8 @@ internal sealed class DeploymentWorld(int seed, Func<DeploymentState, Deployment
 
         public bool IsDrained { get; set; }
 
+        public bool HasBrokenSettings { get; set; }
+
         public bool IsFounder { get; private set; }
 
         public bool IsPrepared { get; private set; }
@@ -286,6 +295,7 @@ internal sealed class DeploymentWorld(int seed, Func<DeploymentState, Deployment
             IsEnabled = true;
             IsPrepared = false;
             IsDrained = false;
+            HasBrokenSettings = false;
             HasCaughtUp = false;
         }
 

@@ -3,6 +3,7 @@ using Synod.Client;
 using Synod.Client.Etcd;
 using Synod.Hosting.Certificates;
 using Synod.KeyValue.Access;
+using Synod.Node.Checkup;
 using Synod.Protocol.Etcd;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
@@ -47,30 +48,22 @@ internal sealed class ClusterAccess(
         }
     }
 
-    /// <returns>The weaknesses, and the members that run with other settings than their files have.</returns>
-    public async Task<(List<Weakness> Weaknesses, List<string> Outdated)> CheckAsync()
+    public static IEnumerable<Weakness> WeaknessesIn(IEnumerable<Finding> findings) =>
+        from finding in findings
+        where s_weaknesses.Contains(finding.Check) || finding is { Check: "unchecked", Member: "" }
+        select new Weakness(
+            finding.Member, finding.Check == Down, $"{finding.Member}: {finding.Problem}".TrimStart(':', ' '));
+
+    public async Task<List<Finding>> CheckAsync()
     {
         using var output = new StringWriter();
         await ActionsOf(output, TextWriter.Null).CheckAsync(json: true, [], cancellation).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested(); // An interrupted check prints no finding.
-        List<Weakness> weaknesses = [];
-        List<string> outdated = [];
-        foreach (var line in output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries))
-        {
-            var finding = JsonElement.Parse(line);
-            var check = finding.GetProperty("check").GetString();
-            var member = finding.GetProperty("member").GetString() ?? "";
-            if (s_weaknesses.Contains(check) || (check, member) is ("unchecked", ""))
-            {
-                var text = $"{member}: {finding.GetProperty("problem")}".TrimStart(':', ' ');
-                weaknesses.Add(new Weakness(member, check == Down, text));
-            }
-            else if (check == "restart_due")
-            {
-                outdated.Add(member);
-            }
-        }
-        return (weaknesses, outdated);
+        return
+        [
+            .. output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(static line => CheckCall.FindingOf(JsonElement.Parse(line))),
+        ];
     }
 
     public async Task<MemberTrust[]> AskTrustAsync()

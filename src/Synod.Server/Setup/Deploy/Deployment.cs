@@ -113,7 +113,7 @@ internal sealed class Deployment(
     {
         var member = _survey.Plan.Members.Concat(_survey.Plan.Adding).First(each => each.Name == step.Member);
         var machine = _survey.MachineOf(member)!;
-        if (machine.NeedsUpload && step.Kind != StepKind.Refresh)
+        if (machine.NeedsUpload && step.Kind is not (StepKind.Refresh or StepKind.Repair))
         {
             // A copy takes long, so the step is planned again afterwards.
             Report($"{member.Name}: copy the program");
@@ -138,6 +138,9 @@ internal sealed class Deployment(
                 return null;
             case StepKind.Refresh:
                 await machine.RefreshAsync().ConfigureAwait(false);
+                return null;
+            case StepKind.Repair:
+                await machine.RepairAsync().ConfigureAwait(false);
                 return null;
             case StepKind.Add:
                 return await TryAsync(_survey.Cluster.AddAsync(member)).ConfigureAwait(false);

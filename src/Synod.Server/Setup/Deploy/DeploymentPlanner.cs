@@ -41,6 +41,7 @@ internal static class DeploymentPlanner
             .. from member in running
                where member is { HasOldMemberList: true, HasOldCertificates: false, Changes: [] }
                select new DeploymentStep(StepKind.Refresh, member.Name, "the list of members"),
+            .. Repairs(running),
             .. staying.Except(reached).Select(static member => Stop(Unreachable(member))),
             .. Restarts(state, running),
         ];
@@ -114,6 +115,14 @@ internal static class DeploymentPlanner
             yield return new(StepKind.Remove, name);
         }
     }
+
+    /// <summary>Such a member refuses its drain, so it gets its settings while it runs.</summary>
+    private static IEnumerable<DeploymentStep> Repairs(List<MachineState> running) =>
+        from member in running
+        let problem = member.SettingsProblem
+        where problem is not null
+        orderby member.WasRepaired
+        select member.WasRepaired ? Wait($"{member.Name}: {problem}") : WithSettings(StepKind.Repair, member, problem);
 
     private static IEnumerable<DeploymentStep> Restarts(DeploymentState state, List<MachineState> running)
     {

@@ -19,6 +19,12 @@ internal sealed record MachineState(string Name)
     /// <summary>What the operator must do before the member can get its new settings; otherwise null.</summary>
     public string? Obstacle { get; init; }
 
+    /// <summary>Why the running member could not start again with its settings; otherwise null.</summary>
+    public string? SettingsProblem { get; init; }
+
+    /// <summary>Whether this deployment has tried to end that problem.</summary>
+    public bool WasRepaired { get; init; }
+
     public bool HasOldCertificates { get; init; }
 
     public bool HasOldMemberList { get; init; }

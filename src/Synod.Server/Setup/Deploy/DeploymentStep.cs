@@ -11,6 +11,9 @@ internal enum StepKind
 
     /// <summary>Installs the files that need no restart.</summary>
     Refresh,
+
+    /// <summary>Replaces the settings of a running member that could not start again with its own.</summary>
+    Repair,
     Add,
     Remove,
 
@@ -37,6 +40,7 @@ internal sealed record DeploymentStep(StepKind Kind, string Member = "", string 
         StepKind.Found => "found the cluster",
         StepKind.Start => $"{Member}: install and start",
         StepKind.Refresh => $"{Member}: install {Detail}, without a restart",
+        StepKind.Repair => $"{Member}: install its settings again, because {Detail}",
         StepKind.Add => $"{Member}: add to the cluster",
         StepKind.Remove => $"{Member}: remove from the cluster",
         StepKind.Retire => $"{Member}: disable its service, and revoke its certificates",

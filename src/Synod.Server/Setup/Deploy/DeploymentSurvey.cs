@@ -1,4 +1,5 @@
 using Synod.Hosting.Certificates;
+using Synod.Node.Checkup;
 using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
 using Synod.Transport.Tls;
@@ -36,14 +37,15 @@ internal sealed class DeploymentSurvey(
             var members = await Cluster.ListAsync(withLeaving: false).ConfigureAwait(false);
             var all = await Cluster.ListAsync(withLeaving: true).ConfigureAwait(false);
             state = await LookAtMachinesAsync(members).ConfigureAwait(false);
-            var (weaknesses, outdated) = await Cluster.CheckAsync().ConfigureAwait(false);
+            var findings = await Cluster.CheckAsync().ConfigureAwait(false);
+            var weaknesses = ClusterAccess.WeaknessesIn(findings).ToList();
             Trust = await Cluster.AskTrustAsync().ConfigureAwait(false);
             weaknesses.AddRange(await ClosedPortsAsync(state, members, weaknesses).ConfigureAwait(false));
             weaknesses.AddRange(UnloadedCertificates(state));
             _wasStrong |= weaknesses.Count == 0;
             state = state with
             {
-                Members = [.. state.Members.Select(each => outdated.Contains(each.Name) ? WithRestartDue(each) : each)],
+                Members = [.. state.Members.Select(each => WithNextStart(each, findings))],
                 Cluster = new ClusterState(
                     [.. members.Where(static each => !each.IsLearner).Select(static each => each.Name)],
                     [.. all.Select(static each => each.Name).Except(members.Select(static each => each.Name))],
@@ -93,10 +95,17 @@ internal sealed class DeploymentSurvey(
     }
 
     /// <summary>An installation by hand changes the settings of a running member. The finding can lag behind.</summary>
-    private MachineState WithRestartDue(MachineState state) =>
-        MachineOf(Plan.Members.First(each => each.Name == state.Name)) is { WasStarted: false }
-            ? state with { Changes = [.. state.Changes.DefaultIfEmpty("settings that were installed earlier")] }
-            : state;
+    private MachineState WithNextStart(MachineState state, List<Finding> findings)
+    {
+        var own = findings.FindAll(each => each.Member == state.Name);
+        var isDue = own.Exists(static each => each.Check == "restart_due")
+            && MachineOf(Plan.Members.First(each => each.Name == state.Name)) is { WasStarted: false };
+        return state with
+        {
+            Changes = isDue ? [.. state.Changes.DefaultIfEmpty("settings that were installed earlier")] : state.Changes,
+            SettingsProblem = own.Find(static each => each.Check == SettingRules.Refused)?.Problem,
+        };
+    }
 
     private bool RunsOwnService(PlannedMember member) =>
         MachineOf(member)?.Facts is { IsRunning: true } facts && facts.IsSameMember(facts.InstalledSettings);

@@ -18,6 +18,7 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
     private MemberFiles _files = null!;
     private bool _isSurveyed;
     private bool _hasNextProgram;
+    private bool _wasRepaired;
 
     /// <summary>The result of the last <see cref="LookAsync"/>.</summary>
     public Installation Facts { get; private set; } = null!;
@@ -52,6 +53,7 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
             HasData = Facts.HasData || obstacle is not null,
             HasBegun = Facts.HasBegun || obstacle is not null,
             Obstacle = obstacle,
+            WasRepaired = _wasRepaired,
             Changes = [.. Changes()],
             HasOldCertificates = MemberFiles.CertificateNamesOf(name).Any(file =>
                 !Facts.HasFile($"{Installation.CertificatesDirectory}/{file}", files.DigestOf($"certs/{file}"))),
@@ -93,6 +95,13 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
 
     public Task RefreshAsync() =>
         InstallAsync(Facts.Refresh(withSettings: !Facts.ChangedSettings(Facts.InstalledSettings).Any()));
+
+    /// <summary>If the member runs with other settings, the check reports that its restart is due.</summary>
+    public Task RepairAsync()
+    {
+        _wasRepaired = true;
+        return InstallAsync(Facts.Refresh(withSettings: true));
+    }
 
     /// <summary>
     /// New settings and a new program are installed only while the service is stopped. So a running member always has
