@@ -103,23 +103,34 @@ internal static class DeployCommand
     {
         var plan = folder.ReadPlan();
         plan.Validate();
-        var code = ExitCode.Ok;
+        List<string> doubts = [];
+        List<string> listed = [];
         await remotes.ConnectAsync(plan.Members.Select(static member => member.Host)).ConfigureAwait(false);
         foreach (var member in plan.Members)
         {
             if (remotes.FailureOf(member.Host) is { } failure)
             {
-                streams.Error.WriteLine($"synod: {failure}. Make sure that {member.Name} does not run or start again");
-                code = ExitCode.Failed;
+                doubts.Add($"{failure}. Make sure that {member.Name} does not run or start again");
                 continue;
             }
             var machine = new MemberMachine(remotes[member.Host], program: null);
             var files = MemberFiles.Of(plan.SettingsOf(member), folder.CertificatesDirectory);
             await machine.LookAsync(files, FolderStamp.None).ConfigureAwait(false);
+            if (machine is { IsOwn: false, Facts.IsRunning: true })
+            {
+                doubts.Add($"{member.Host} runs with the settings of another member or cluster, and was not stopped");
+                continue;
+            }
             await machine.DisableAsync().ConfigureAwait(false);
             streams.Output.WriteLine($"{member.Name} does not run, and does not start with its machine.");
+            listed.AddRange(machine.ListedMembers());
         }
-        return code;
+        // An old copy of the folder can lack members that still are a majority.
+        doubts.AddRange(
+            from entry in listed.Except(plan.Members.Union(plan.Retired).Select(static member => $"{member}"))
+            select $"the folder lacks the member {entry}. Make sure that it does not run or start again");
+        doubts.ForEach(doubt => streams.Error.WriteLine($"synod: {doubt}"));
+        return doubts.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 
     private static async Task<int> WithMachinesAsync(ParseResult parsed, Func<RemoteMachines, Task<int>> work)

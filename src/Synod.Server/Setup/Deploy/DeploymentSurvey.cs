@@ -107,8 +107,7 @@ internal sealed class DeploymentSurvey(
         };
     }
 
-    private bool RunsOwnService(PlannedMember member) =>
-        MachineOf(member)?.Facts is { IsRunning: true } facts && facts.IsSameMember(facts.InstalledSettings);
+    private bool RunsOwnService(PlannedMember member) => MachineOf(member) is { IsOwn: true, Facts.IsRunning: true };
 
     /// <summary>Lets the folder follow the cluster, and reads what each machine should have.</summary>
     private async Task<Dictionary<PlannedMember, FolderStamp>> ReadFolderAsync(IList<Member>? members)

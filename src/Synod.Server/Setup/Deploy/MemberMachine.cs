@@ -26,6 +26,9 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
     /// <summary>Whether this deployment has started the service.</summary>
     public bool WasStarted { get; private set; }
 
+    /// <summary>Whether the installed service is that of this member.</summary>
+    public bool IsOwn => Facts.IsSameMember(Facts.InstalledSettings);
+
     public bool NeedsUpload => Facts.ReplacesProgram && !_hasNextProgram;
 
     /// <summary>Only the service changes by itself, because this deployment has the machine's lock.</summary>
@@ -123,12 +126,16 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
     {
         // A removed member has ended with the exit code 2, which systemd shows as a failure.
         const string Reset = $"! systemctl -q is-failed {Unit} || systemctl reset-failed {Unit}";
-        if (Facts.IsSameMember(Facts.InstalledSettings))
+        if (IsOwn)
         {
             _isSurveyed = false;
             await shell.RunAsync([["systemctl", "disable", "--now", Unit], ["sh", "-c", Reset]]).ConfigureAwait(false);
         }
     }
+
+    /// <summary>The members in the installed settings, each as <c>NAME=URL</c>.</summary>
+    public string[] ListedMembers() =>
+        IsOwn ? ClusterPlan.Split(Facts.InstalledSettings.GetValueOrDefault(ServeSettings.InitialCluster, "")) : [];
 
     public Task<string> ReadLogAsync() =>
         shell.RunAsync($"journalctl -q -o cat -n {LogLines} _SYSTEMD_UNIT={Unit} || true");
