@@ -28,6 +28,9 @@ internal sealed class RemoteShell : IAsyncDisposable
     /// <summary>The machine frees its lock after this silence, for example when the operator's laptop sleeps.</summary>
     private const int IdleSecondsMax = 60;
 
+    /// <summary>So much of a file must arrive in that time. Otherwise a cut copy would keep the lock.</summary>
+    private const int BlockBytes = 1 << 20;
+
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(10);
 
     private readonly string _mark = RandomNumberGenerator.GetHexString(32);
@@ -101,9 +104,13 @@ internal sealed class RemoteShell : IAsyncDisposable
     public Task WriteAsync(string path, Stream content)
     {
         var (file, length) = (ShellWord.ForSh(path), content.Length);
+        var size = $"$(wc -c <{file})";
+        // Unlike head, dd never reads beyond its count.
+        var block = $"timeout {IdleSecondsMax} dd bs=64K count=$((end - {size})) iflag=fullblock,count_bytes "
+            + $"status=none >>{file} && [ {size} = $end ] || {{ echo 'a copy has stalled or failed' >&2; exit 1; }}";
         return SendAsync(
-            $"(umask 077 && mkdir -p \"$(dirname {file})\" && head -c {length} >{file} "
-            + $"&& [ $(wc -c <{file}) = {length} ])",
+            $"(umask 077 && mkdir -p \"$(dirname {file})\" && : >{file} "
+            + $"&& for end in $(seq {BlockBytes} {BlockBytes} {length}) {length}; do {block}; done)",
             content);
     }
 
