@@ -59,7 +59,7 @@ internal static class DeployCommand
                 AreClientsReady = parsed.GetValue(ready),
                 WaitMax = TimeSpan.FromSeconds(parsed.GetValue(wait)),
             };
-            options.Program?.ForCopy(backup is null ? [] : [backup]); // It refuses a program with a secret.
+            options.Program?.Files(); // It refuses a folder without a program, before any machine is locked.
             var output = parsed.InvocationConfiguration.Output;
             return new Deployment(folder, remotes, options, output, cancellation).RunAsync();
         }));

@@ -49,7 +49,7 @@ internal static class InstallCommand
                 commands.InsertRange(0,
                 [
                     ["rm", "-rf", Installation.NextProgram], ["mkdir", "-p", Installation.NextProgram],
-                    ["cp", "-RH", .. ProgramFolder.Own.ForCopy(founding.Skip(1)), Installation.NextProgram],
+                    ["cp", "-RH", .. ProgramFolder.Own.Files(), Installation.NextProgram],
                     .. Installation.ProgramTrial,
                 ]);
             }

@@ -17,8 +17,8 @@ internal sealed class ProgramFolder(string path)
 
     private bool IsArchive => File.Exists(Path.Combine(path, "deploy", Installation.UnitName));
 
-    private Dictionary<string, string> Digests => field ??= UserFiles.Use(() => Directory.GetFiles(path)
-        .Where(IsOfProgram).ToDictionary(static file => Path.GetFileName(file), DigestOf));
+    private Dictionary<string, string> Digests =>
+        field ??= UserFiles.Use(() => Files().ToDictionary(static file => Path.GetFileName(file), DigestOf));
 
     /// <summary>Whether the output of <c>synod --version</c> names a later version than that of this process.</summary>
     public static bool IsNewer(string? version) =>
@@ -44,11 +44,7 @@ internal sealed class ProgramFolder(string path)
     public bool IsInstalledOn(Installation machine) =>
         Digests.All(each => machine.HasFile($"{Installation.ProgramDirectory}/{each.Key}", each.Value));
 
-    /// <summary>The files of <see cref="ForCopy"/>, each with its path in the installed folder.</summary>
-    public IEnumerable<(string Path, string File)> Files() =>
-        (IsArchive ? Directory.GetFiles(path, "*", SearchOption.AllDirectories) : ForCopy([]))
-            .Select(file => (Path.GetRelativePath(path, file).Replace(Path.DirectorySeparatorChar, '/'), file));
-
+    /// <summary>Operators copy an archive to the members by hand, too.</summary>
     /// <exception cref="UserErrorException">The file or folder is in the archive.</exception>
     public void RequireOutside(string secret)
     {
@@ -56,31 +52,21 @@ internal sealed class ProgramFolder(string path)
         if (IsArchive && Path.GetFullPath(secret).StartsWith(prefix, StringComparison.Ordinal))
         {
             throw new UserErrorException(
-                [$"{secret} is secret, but all users of the members can read their copy of {path}; keep it outside"]);
+                [$"{secret} is secret, but would be in each copy of {path}; keep it outside"]);
         }
     }
 
-    /// <summary>Returns what an installation copies: a whole archive, or else only the files of the program.</summary>
-    /// <exception cref="UserErrorException">It has no executable, or is an archive with a key or a backup.</exception>
-    public string[] ForCopy(IEnumerable<string> backups)
-    {
-        if (!File.Exists(Path.Combine(path, "synod")))
-        {
-            throw new UserErrorException(
-                [$"{path} has no executable to install; use the package, an archive, or the output of dotnet publish"]);
-        }
-        if (!IsArchive)
-        {
-            return [.. Directory.GetFiles(path).Where(IsOfProgram).Order(StringComparer.Ordinal)];
-        }
-        foreach (var secret in backups.Concat(Directory.EnumerateFiles(path, "*.key", SearchOption.AllDirectories)))
-        {
-            RequireOutside(secret);
-        }
-        return [Path.Combine(path, ".")];
-    }
+    /// <summary>
+    /// The files that an installation copies. Any other file can be a secret, such as a backup that was saved there.
+    /// </summary>
+    /// <exception cref="UserErrorException">The folder has no executable.</exception>
+    public string[] Files() => File.Exists(Path.Combine(path, "synod"))
+        ? [.. Directory.GetFiles(path).Where(IsOfProgram).Order(StringComparer.Ordinal)]
+        : throw new UserErrorException(
+            [$"{path} has no executable to install; use the package, an archive, or the output of dotnet publish"]);
 
     private static bool IsOfProgram(string file) =>
         Path.GetFileName(file).Split('.', 2) is ["synod"] or ["synod", "dbg" or "deps.json" or "runtimeconfig.json"]
+            or ["LICENSE"] or ["THIRD-PARTY", "txt"]
         || Path.GetExtension(file) is ".so" or ".dll" or ".pdb";
 }

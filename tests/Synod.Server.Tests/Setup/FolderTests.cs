@@ -166,13 +166,12 @@ public sealed class FolderTests : CommandTest
     public void No_secret_is_copied_with_the_program()
     {
         var program = new ProgramFolder(PathOf("synod"));
-        UserFiles.Write(PathOf("synod/deploy/synod.service"), "");
-        UserFiles.Write(PathOf("synod/synod"), "");
+        string[] own = ["LICENSE", "THIRD-PARTY.txt", "librocksdb.so", "synod"];
+        string[] others = ["deploy/synod.service", "monday.backup", "root-password", "prod/certs/ca.key"];
+        Array.ForEach([.. own, .. others], file => UserFiles.Write(PathOf($"synod/{file}"), ""));
 
-        Assert.Equal([Path.Combine(PathOf("synod"), ".")], program.ForCopy([PathOf("synod.backup")]));
-        Assert.Throws<UserErrorException>(() => program.ForCopy([PathOf("synod/monday.backup")]));
-        UserFiles.Write(PathOf("synod/prod/certs/ca.key"), "");
-        Assert.Throws<UserErrorException>(() => program.ForCopy([]));
+        Assert.Equal(own, program.Files().Select(Path.GetFileName));
+        Assert.Throws<UserErrorException>(() => program.RequireOutside(PathOf("synod/prod")));
     }
 
     [Fact]

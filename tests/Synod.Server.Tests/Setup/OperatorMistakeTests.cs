@@ -15,11 +15,11 @@ public sealed class OperatorMistakeTests : CommandTest
     {
         await SucceedAsync(New);
         var program = new ProgramFolder(PathOf(""));
-        Assert.Throws<UserErrorException>(() => program.ForCopy([]));
+        Assert.Throws<UserErrorException>(program.Files);
         string[] files = ["librocksdb.so", "synod", "synod.backup", "n1.key"];
         Array.ForEach(files, file => UserFiles.Write(PathOf(file), ""));
 
-        Assert.Equal(files[..2].Select(PathOf), program.ForCopy([]));
+        Assert.Equal(files[..2].Select(PathOf), program.Files());
         Assert.Contains(Of("n1").Commands(), words => words.Contains(Installation.Link)); // Also after a copy by hand.
     }
 

@@ -69,9 +69,9 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
     public async Task UploadAsync()
     {
         await shell.RunAsync([["rm", "-rf", Installation.NextProgram]]).ConfigureAwait(false);
-        foreach (var (path, file) in program!.Files())
+        foreach (var file in program!.Files())
         {
-            await UploadAsync(file, $"{Installation.NextProgram}/{path}").ConfigureAwait(false);
+            await UploadAsync(file, $"{Installation.NextProgram}/{Path.GetFileName(file)}").ConfigureAwait(false);
         }
         await shell.RunAsync([["chmod", "+x", $"{Installation.NextProgram}/synod"], .. Installation.ProgramTrial])
             .ConfigureAwait(false);
