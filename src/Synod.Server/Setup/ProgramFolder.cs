@@ -21,9 +21,9 @@ internal sealed class ProgramFolder(string path)
         field ??= UserFiles.Use(() => Files().ToDictionary(static file => Path.GetFileName(file), DigestOf));
 
     /// <summary>Whether the output of <c>synod --version</c> names a later version than that of this process.</summary>
-    public static bool IsNewer(string? version) =>
-        Version.TryParse(version?.Split('+', '-')[0], out var other)
-        && other > Version.Parse(OwnVersion.Split('+', '-')[0]);
+    public static bool IsNewer(string? version) => NumberOf(version) is { } other && other > NumberOf(OwnVersion);
+
+    public static bool IsOlder(string? version) => NumberOf(version) is { } other && other < NumberOf(OwnVersion);
 
     /// <summary>Says that a machine keeps another program than this process; otherwise null.</summary>
     public static string? KeptNote(Installation machine, ProgramFolder? offered) => machine switch
@@ -64,6 +64,9 @@ internal sealed class ProgramFolder(string path)
         ? [.. Directory.GetFiles(path).Where(IsOfProgram).Order(StringComparer.Ordinal)]
         : throw new UserErrorException(
             [$"{path} has no executable to install; use the package, an archive, or the output of dotnet publish"]);
+
+    private static Version? NumberOf(string? version) =>
+        Version.TryParse(version?.Split('+', '-')[0], out var number) ? number : null;
 
     private static bool IsOfProgram(string file) =>
         Path.GetFileName(file).Split('.', 2) is ["synod"] or ["synod", "dbg" or "deps.json" or "runtimeconfig.json"]

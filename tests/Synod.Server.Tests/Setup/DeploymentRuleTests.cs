@@ -113,6 +113,24 @@ public sealed class DeploymentRuleTests
     }
 
     [Fact]
+    public void The_plan_of_an_upgrade_names_the_step_that_ends_the_way_back()
+    {
+        var state = Running("n1", "n2", "n3");
+        var older = state.Members.Select(static each => each with { NeedsUpgrade = true }).ToList();
+
+        Assert.Empty(Named(state));
+        Assert.Equal(["n3"], Named(state with { Members = older }));
+        Assert.Equal(["n2"], Named(state with { Members = [.. older[..2], older[2] with { IsRunning = false }] }));
+        Assert.True(ProgramFolder.IsOlder("0.0.1+abc"));
+        Assert.False(ProgramFolder.IsOlder("99.0.1+abc") || ProgramFolder.IsOlder(null));
+
+        static IEnumerable<string> Named(DeploymentState state) =>
+            from step in DeploymentPlanner.Plan(state)
+            where $"{step}".Contains("the way back", StringComparison.Ordinal)
+            select step.Member;
+    }
+
+    [Fact]
     public void Nothing_happens_without_the_locks_of_a_majority()
     {
         MachineState[] members = [new("n1") { HasData = true }, new("n2") { Unreachable = "no route" }];

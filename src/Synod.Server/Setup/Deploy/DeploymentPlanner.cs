@@ -13,6 +13,11 @@ internal static class DeploymentPlanner
     public static List<DeploymentStep> Plan(DeploymentState state)
     {
         var steps = Steps(state);
+        var last = steps.FindLastIndex(step => EndsOlderVersion(state, step));
+        if (last >= 0)
+        {
+            steps[last] = steps[last] with { EndsUpgrade = true };
+        }
         var stop = steps.FindIndex(static step => step.Kind == StepKind.Stop);
         return stop < 0 ? steps : steps[..(stop + 1)];
     }
@@ -47,6 +52,10 @@ internal static class DeploymentPlanner
         ];
         return steps.Count > 0 ? steps : WaitForStrength(state);
     }
+
+    private static bool EndsOlderVersion(DeploymentState state, DeploymentStep step) =>
+        step.Kind is StepKind.Start or StepKind.DrainAndRestart or StepKind.Restart or StepKind.Remove
+        && state.Members.Any(each => each.Name == step.Member && each.NeedsUpgrade);
 
     private static string? Obstacle(DeploymentState state)
     {

@@ -25,6 +25,9 @@ internal sealed record MachineState(string Name)
     /// <summary>Whether this deployment has tried to end that problem.</summary>
     public bool WasRepaired { get; init; }
 
+    /// <summary>Whether it has an older version than this process, and the deployment replaces that.</summary>
+    public bool NeedsUpgrade { get; init; }
+
     public bool HasOldCertificates { get; init; }
 
     public bool HasOldMemberList { get; init; }

@@ -34,7 +34,10 @@ internal enum StepKind
 /// <param name="Detail">What differs, or the reason for a wait or stop.</param>
 internal sealed record DeploymentStep(StepKind Kind, string Member = "", string Detail = "")
 {
-    public override string ToString() => Kind switch
+    /// <summary>Whether no member has the older version after this step, so that a new format can begin.</summary>
+    public bool EndsUpgrade { get; init; }
+
+    private string Text => Kind switch
     {
         StepKind.Prepare => $"{Member}: install as a founder",
         StepKind.Found => "found the cluster",
@@ -49,4 +52,7 @@ internal sealed record DeploymentStep(StepKind Kind, string Member = "", string 
         StepKind.Wait => $"wait, because {Detail}",
         _ => $"stop, because {Detail}",
     };
+
+    public override string ToString() =>
+        EndsUpgrade ? $"{Text}. It is the last member with the older version, so this can end the way back" : Text;
 }

@@ -56,6 +56,7 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
             HasData = Facts.HasData || obstacle is not null,
             HasBegun = Facts.HasBegun || obstacle is not null,
             Obstacle = obstacle,
+            NeedsUpgrade = Facts.ReplacesProgram && ProgramFolder.IsOlder(Facts.InstalledVersion),
             WasRepaired = _wasRepaired,
             Changes = [.. Changes()],
             HasOldCertificates = MemberFiles.CertificateNamesOf(name).Any(file =>
