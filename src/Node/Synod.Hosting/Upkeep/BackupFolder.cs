@@ -10,12 +10,16 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
 {
     private const string UnfinishedMark = ".unfinished-";
     private const string DamagedEnding = ".damaged";
+    private const int LoggedMax = 100;
     private const int LinuxWouldBlock = 11;
     private const int MacWouldBlock = 35;
     private const int WindowsSharingViolation = unchecked((int)0x80070020);
 
     private static readonly int LockIsHeld = OperatingSystem.IsWindows() ? WindowsSharingViolation
         : OperatingSystem.IsMacOS() ? MacWouldBlock : LinuxWouldBlock;
+
+    /// <summary>Each failure to free space is logged once, because it repeats every few seconds.</summary>
+    private readonly HashSet<string> _logged = [];
 
     /// <summary>The file that this process has verified last.</summary>
     private BackupName? _verified;
@@ -69,14 +73,14 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
     }
 
     /// <summary>Deletes old files, but only while the newest one is intact. The caller has the lock.</summary>
-    public void MakeRoom(BackupRoom room, List<BackupName> surplus, CancellationToken stop)
+    public void MakeRoom(BackupRoom room, List<BackupName> surplus, CancellationToken stop) => TryFree(() =>
     {
         if (surplus.Count > 0 && room.Files[^1].Name is var newest && (newest == _verified || IsIntact(newest, stop)))
         {
             _verified = newest;
-            surplus.ForEach(Delete);
+            surplus.ForEach(old => TryFree(() => Delete(old)));
         }
-    }
+    });
 
     private static BackupSummary Verify(string path, CancellationToken stop)
     {
@@ -102,6 +106,22 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
         }
     }
 
+    /// <summary>An old file that cannot be read or deleted would otherwise stop all later backups.</summary>
+    private void TryFree(Action free)
+    {
+        try
+        {
+            free();
+        }
+        catch (Exception e) when (DiskErrors.IsFailure(e))
+        {
+            if (_logged.Count < LoggedMax && _logged.Add(e.Message))
+            {
+                log.BackupKeepsRoom(e.Message);
+            }
+        }
+    }
+
     private void Delete(BackupName old)
     {
         var path = PathOf(old.ToString());
@@ -115,7 +135,7 @@ internal sealed class BackupFolder(BackupPlan plan, IFileSystem files, ILogger l
         var start = $".{now.Prefix}{UnfinishedMark}";
         foreach (var leftover in Names().Where(name => name.StartsWith(start, StringComparison.Ordinal)))
         {
-            files.Delete(PathOf(leftover));
+            TryFree(() => files.Delete(PathOf(leftover)));
         }
         makeRoom();
         // Some file systems ignore locks. With one name, a member could then publish another member's half of a file.

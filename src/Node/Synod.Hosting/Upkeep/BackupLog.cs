@@ -22,6 +22,9 @@ internal static partial class BackupLog
     [LoggerMessage(LogLevel.Warning, "a damaged backup is set aside as {File}, and written again: {Reason}")]
     public static partial void BackupSetAside(this ILogger log, string file, string reason);
 
+    [LoggerMessage(LogLevel.Warning, "an old backup cannot make room: {Reason}")]
+    public static partial void BackupKeepsRoom(this ILogger log, string reason);
+
     [LoggerMessage(LogLevel.Warning, "this member cannot keep the time of the newest backup on its disk: {Reason}")]
     public static partial void BackupNoteFailed(this ILogger log, string reason);
 }

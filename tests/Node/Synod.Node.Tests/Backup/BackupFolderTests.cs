@@ -96,6 +96,36 @@ public sealed class BackupFolderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_newest_file_that_cannot_be_read_costs_no_older_file_and_no_later_backup()
+    {
+        await CoverAsync(On(1), WriteAsync);
+        var newest = await Folder.CoverAsync(On(2), static () => { }, WriteAsync, default);
+        var room = new BackupRoom(Folder.FilesUpTo(On(3)), 0, 0, 0);
+        List<BackupName> surplus = [room.Files[0].Name];
+        using var held = File.Open(
+            Path.Combine(_directory.FullName, $"{newest}"), FileMode.Open, FileAccess.Write, FileShare.None);
+
+        Folder.GiveWay(On(3), room, surplus, default);
+        await Folder.CoverAsync(On(3), () => Folder.MakeRoom(room, surplus, default), WriteAsync, default);
+
+        AssertFiles(new(On(1)), new(On(2)), new(On(3)));
+    }
+
+    [Fact]
+    public async Task A_file_that_cannot_be_deleted_keeps_no_other_one_from_making_room()
+    {
+        await CoverAsync(On(2), WriteAsync);
+        await Folder.CoverAsync(On(3), static () => { }, WriteAsync, default);
+        var room = new BackupRoom(Folder.FilesUpTo(On(4)), 0, 0, 0);
+        var stuck = new BackupName(On(1));
+        _directory.CreateSubdirectory($"{stuck}"); // Even root cannot delete a directory as a file.
+
+        Folder.GiveWay(On(4), room, [stuck, room.Files[0].Name], default);
+
+        AssertFiles(new BackupName(On(3)));
+    }
+
+    [Fact]
     public async Task A_backup_that_lacks_content_says_so_in_its_name()
     {
         await CoverAsync(On(1), WriteAsync);
