@@ -11,7 +11,7 @@ internal static class FuzzTargets
         new Http2Target(), new GatewayTarget(), new RespTarget(), new ZmtpTarget(), new ZeoTarget(), new S3Target(),
         new ZooKeeperTarget(),
         new PickleTarget(), new FileStorageTarget(), new BoltTarget(), new BackupTarget(), new ZooKeeperFilesTarget(),
-        new SubjectTarget(),
+        new SubjectTarget(), new PlanTarget(), new CheckPageTarget(),
         new LinkTarget(), new LogTarget(), new RegistersTarget(), new ChunksTarget(), new PaxosCodecTarget(),
         new SharesTarget(isVoter: true), new SharesTarget(isVoter: false), new RegisterCallsTarget(),
     ];

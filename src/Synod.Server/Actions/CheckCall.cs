@@ -42,7 +42,7 @@ internal sealed class CheckCall(IReadOnlyList<Uri> endpoints, TimeSpan timeout, 
     public static Finding FindingOf(JsonElement json) =>
         new(Text(json, "check"), Text(json, "member"), Text(json, "problem"), Text(json, "remedy"));
 
-    private static CheckView Read(byte[] page)
+    public static CheckView Read(byte[] page)
     {
         using var document = JsonDocument.Parse(page);
         var root = document.RootElement;
@@ -51,6 +51,10 @@ internal sealed class CheckCall(IReadOnlyList<Uri> endpoints, TimeSpan timeout, 
             ? new(Text(root, "member"), [.. findings], [.. urls.EnumerateArray().Select(static url => url.ToString())])
             : new("", [.. findings], []);
     }
+
+    /// <summary>Whether <see cref="Read"/> has refused a page with this exception.</summary>
+    public static bool IsUnreadable(Exception e) =>
+        e is JsonException or InvalidOperationException or KeyNotFoundException;
 
     private static string Text(JsonElement parent, string name) => parent.GetProperty(name).GetString() ?? "";
 
@@ -80,8 +84,7 @@ internal sealed class CheckCall(IReadOnlyList<Uri> endpoints, TimeSpan timeout, 
             _failures.Enqueue(FormattableString.Invariant(
                 $"{endpoint.Authority}: no answer within {timeout.TotalSeconds:0.###} s"));
         }
-        catch (Exception e) when (
-            e is HttpRequestException or JsonException or InvalidOperationException or KeyNotFoundException)
+        catch (Exception e) when (e is HttpRequestException || IsUnreadable(e))
         {
             _failures.Enqueue($"{endpoint.Authority}: its answer cannot be read: {e.Message}");
         }
