@@ -23,6 +23,7 @@ from machines import Machine, Network, wait_for
 COMMAND_SECONDS = 600
 PAUSE_SECONDS_MAX = 15  # Longer than a few elections on a busy machine, and shorter than any lost majority here.
 ODD_NAME = "it's $(my) prod"
+SETTINGS = "/etc/synod/synod.yaml"
 
 
 class Writer(threading.Thread):
@@ -218,6 +219,7 @@ def kills(operator: Operator) -> None:
     operator.run("setup", "update", "--add", f"n4={operator.machines[2].host}", "--remove", "n1")
     operator.kill_until_done(chance)
     assert (old.service("MainPID"), old.service("NRestarts"), old.service("UnitFileState")) == ("0", "0", "disabled")
+    assert old.service("ActiveState") == "inactive"
     old.shell("systemctl start synod")
     wait_for("the removed member ends", lambda: old.service("ExecMainStatus") != "0")
     assert old.service("ActiveState") == "failed", "a removed member must not be restarted"
@@ -375,8 +377,101 @@ def by_hand(operator: Operator) -> None:
     operator.deploy(says="n4: install and start")
     operator.run("member", "remove", "n3")
     operator.deploy(says="n3: disable")
-    assert operator.machines.pop(2).service("UnitFileState") == "disabled"
+    old = operator.machines.pop(2)
+    assert (old.service("UnitFileState"), old.service("ActiveState")) == ("disabled", "inactive")
     writer.finish(operator.machines)
+
+
+def broken_files(operator: Operator) -> None:
+    """A deployment repairs settings that were broken by hand, whether their member runs or not."""
+    first, second, third = operator.machines
+    before = operator.starts()
+    first.shell(f"echo 'no-such-setting: 1' >>{SETTINGS}")
+    second.shell(f"echo 'name: [' >>{SETTINGS}")
+    third.shell(f"systemctl stop synod; sed -i s/^name:/nme:/ {SETTINGS}")
+    operator.deploy("--wait", 60, says="n1: install its settings again")
+    assert operator.starts()[:2] == before[:2]
+    first.shell(f"echo 'no-such-setting: 1' >>{SETTINGS}")
+    operator.run("setup", "update", "--set", "log-format=json")
+    operator.deploy("--wait", 60, says="n1: drain, and restart for settings that were installed earlier")
+    operator.deploy(says="No machine differs")
+
+
+def closed_port(operator: Operator) -> None:
+    """A setting that shuts the clients out reaches one member, however often the command is repeated."""
+    before = operator.starts()
+    operator.run("setup", "update", "--set", "listen-client-urls=https://127.0.0.1:2379")
+    for _ in range(2):
+        operator.deploy("--wait", 20, code=1)
+        assert operator.starts()[1:] == before[1:]
+    operator.run("setup", "update", "--set", "listen-client-urls=")
+    operator.deploy()
+
+
+def moved_data(operator: Operator) -> None:
+    """The operator does what each refusal says, and never has two stopped members."""
+    operator.run("setup", "update", "--set", "data-dir=/var/moved")
+    for number, machine in enumerate(operator.machines, 1):
+        operator.deploy(code=1, says=f"n{number}.*move the data to /var/moved")
+        assert all(each.service("SubState") == "running" for each in operator.machines)
+        machine.shell("systemctl stop synod; mv /var/lib/synod /var/moved")
+    operator.deploy()
+
+
+def stop_with_old_copy(operator: Operator) -> None:
+    """synod setup stop fails unless it has stopped every member. The copy lacks one."""
+    copy = operator.folder.with_name("without n4")
+    shutil.copytree(operator.folder, copy)
+    operator.machines += operator.network.boot(4)
+    operator.run("setup", "update", "--add", f"n4={operator.machines[3].host}")
+    operator.deploy()
+    operator.run("setup", "stop", copy, code=1, says="n4")
+    operator.deploy()
+
+
+def forgotten_stop(operator: Operator) -> None:
+    """A restore onto the same machines goes on after its refusal. Its folder accepts their renewed certificates."""
+    backup, old = operator.folder.with_name("backup"), operator.folder
+    copy = shutil.copytree(old, old.with_name("before the renewal"))
+    operator.run("setup", "update", "--renew")
+    operator.deploy()
+    operator.run("backup", backup)
+    operator.folder = old.with_name("restored")
+    operator.new("--from", copy, "--set", "data-dir=")
+    operator.deploy("--restore", backup, code=1, says="another member or cluster")
+    operator.run("setup", "stop", old)
+    for machine in operator.machines:
+        machine.shell("rm -rf /var/lib/synod /var/moved")
+    operator.deploy("--restore", backup, says="found the cluster")
+
+
+def mistakes(operator: Operator) -> None:
+    """Mistakes of an operator, each with the way out."""
+    writer = operator.found()
+    for mistake in (broken_files, closed_port, moved_data):
+        mistake(operator)
+    writer.finish(operator.machines)
+    stop_with_old_copy(operator)
+    forgotten_stop(operator)
+    writer.verify(operator.machines, writer.acknowledged)
+
+
+def silent_copy(operator: Operator) -> None:
+    """A deployment that falls silent in the middle of a file frees its locks, too."""
+    operator.new()
+    backup = operator.folder.with_name("backup")
+    with backup.open("wb") as file:
+        file.truncate(2 << 30)
+    first = operator.machines[0]
+    sleeper = operator.start("setup", "deploy", "--restore", backup)
+    wait_for("the copy has begun", (first.disk / "var/lib/synod-restore/backup").exists)
+    sleeper.send_signal(signal.SIGSTOP)
+    wait_for("the lock is free", lambda: first.shell("flock -n /run/synod-deploy.lock echo free"))
+    sleeper.send_signal(signal.SIGCONT)
+    operator.end(sleeper)
+    assert sleeper.returncode == 1
+    operator.deploy(says="found the cluster")
+    assert not (first.disk / "var/lib/synod-restore").exists()
 
 
 def upgrade(operator: Operator) -> None:
@@ -399,7 +494,7 @@ def upgrade(operator: Operator) -> None:
     operator.deploy("--program", pathlib.Path(operator.released).parent, says="n1: drain, and restart for the program")
     assert first.shell("synod --version") != version
 
-    operator.deploy(says="n3: drain, and restart for the program")
+    operator.deploy(says="n3: drain, and restart for the program.*the way back")
     assert all(machine.shell("synod --version") == version for machine in operator.machines)
     wait_for("the new format begins", lambda: first.shell("head -1 /var/lib/synod/identity").endswith("9"))
     operator.require_one_at_a_time()
@@ -407,7 +502,8 @@ def upgrade(operator: Operator) -> None:
 
 
 SCENARIOS: dict[str, collections.abc.Callable[[Operator], None]] = {
-    each.__name__.replace("_", "-"): each for each in (first_days, kills, rivals, faults, authority, by_hand, upgrade)}
+    each.__name__.replace("_", "-"): each
+    for each in (first_days, kills, rivals, faults, authority, by_hand, mistakes, silent_copy, upgrade)}
 
 
 def main() -> None:

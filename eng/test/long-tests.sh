@@ -171,7 +171,7 @@ build_last_release() {
 long_ssh() {
   local released scenario
   need_executable && released=$(build_last_release) || return
-  for scenario in kills rivals faults authority by-hand upgrade; do
+  for scenario in kills rivals faults authority by-hand mistakes silent-copy upgrade; do
     run_as_root "ssh-$scenario" eng/platforms/deploy.py "$TESTED_SYNOD" "$scenario" --released "$released/synod"
   done
 }
