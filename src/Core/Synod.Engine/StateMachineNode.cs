@@ -92,6 +92,9 @@ internal sealed class StateMachineNode : IServiceHost
     /// <summary>The members of the cluster.</summary>
     public IReadOnlyList<Member> Members => _node.Sessions.MembersOf(Membership.List);
 
+    /// <summary>Whether the gate is closed, although no member has announced the last release.</summary>
+    public bool IsGateDue => !Membership.Gate.IsOpen && Members.All(static member => member.Level >= FeatureLevel.Gate);
+
     /// <summary>The member list, for the host and for other groups.</summary>
     public MemberBoard Membership => _node.Members;
 

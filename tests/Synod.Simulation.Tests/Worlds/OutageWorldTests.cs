@@ -13,6 +13,11 @@ public sealed class OutageWorldTests(ITestOutputHelper output)
     public void Keys_end_at_their_deadline_and_locks_count_only_running_time() =>
         TestSeeds.RunBatch(OutageWorlds.Deadlines, output);
 
+    /// <summary>The cluster stops before its gate has opened.</summary>
+    [Fact]
+    public void The_first_keys_of_a_new_cluster_end_at_their_deadline() =>
+        Assert.Empty(OutageWorlds.RunDeadlines(new SeedRun(406561048517)).Violations);
+
     [Fact]
     public void Damage_deletes_no_key() => TestSeeds.RunBatch(OutageWorlds.LostValues, output);
 

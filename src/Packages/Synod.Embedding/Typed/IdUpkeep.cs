@@ -44,7 +44,7 @@ internal sealed class IdUpkeep(SynodNode node)
     /// </summary>
     public async ValueTask AwaitGateAsync(CancellationToken cancellationToken)
     {
-        while (!IsGateOpen && node.Host?.Store.Members.All(static member => member.Level >= FeatureLevel.Gate) == true)
+        while (node.Host?.Store.IsGateDue == true)
         {
             Interlocked.CompareExchange(ref _gateAwaitedAt, Stopwatch.GetTimestamp(), 0);
             var waited = Stopwatch.GetElapsedTime(Interlocked.Read(ref _gateAwaitedAt));

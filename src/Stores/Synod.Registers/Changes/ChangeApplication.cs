@@ -293,7 +293,7 @@ internal sealed class ChangeApplication(
         if (step.Kind == StepKind.Lock)
         {
             // Any transaction can set a time to live, which needs the time of day for its date.
-            if (_mayHaveEnded || (expiries.Dates is { AreAllowed: true } && expiries.AwaitsTimeOfDay(now)))
+            if (_mayHaveEnded || expiries.AwaitsDates(now))
             {
                 return AwaitTimeOfDay(ref change);
             }

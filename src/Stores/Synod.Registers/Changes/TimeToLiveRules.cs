@@ -74,8 +74,7 @@ internal sealed class TimeToLiveRules(RegisterOptions options, IChangeFunction f
 
     /// <summary>Whether a result must wait, because its time to live would get no date.</summary>
     public bool AwaitsDate(Instant now, in ChangeResult result) =>
-        result is { Writes: true, Expiry: ExpiryChange.Set, IsLock: false }
-        && expiries.Dates is { AreAllowed: true } && expiries.AwaitsTimeOfDay(now);
+        result is { Writes: true, Expiry: ExpiryChange.Set, IsLock: false } && expiries.AwaitsDates(now);
 
     private TimeSpan LeastAgeOf(Instant now, KeyProposer key, RegisterContent content)
     {

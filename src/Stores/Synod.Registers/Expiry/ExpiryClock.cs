@@ -157,6 +157,10 @@ internal sealed class ExpiryClock(double driftMax)
         return false;
     }
 
+    /// <summary>Whether a new time to live must wait, because it would get no date now, but soon.</summary>
+    public bool AwaitsDates(Instant now) =>
+        Dates is not null && (Dates.AreAllowed ? AwaitsTimeOfDay(now) : Dates.AreDue());
+
     /// <summary>This node has just accepted a time to live that an earlier ballot has set.</summary>
     public void AcceptedLate(Instant now, ReadOnlySpan<byte> key, ulong hash) =>
         RaiseToDate(now, _entries.Find(hash, key)!, Dates?.Now);

@@ -24,6 +24,9 @@ internal sealed class ExpiryDates(Func<TimeBounds?> read, Func<bool> mayWrite)
 
     public bool AreAllowed => mayWrite();
 
+    /// <summary>Whether dates will be allowed in a moment, so that a new time to live should wait for that.</summary>
+    public Func<bool> AreDue { get; init; } = static () => false;
+
     public TimeBounds? Now => read();
 
     /// <summary>The time that has certainly passed since a date. A date of 0 stands for none.</summary>

@@ -80,7 +80,10 @@ internal sealed class DeadlineWorld
         {
             return given with { Dates = null };
         }
-        return given with { Dates = new ExpiryDates(Read, () => !_isBeforeGate && dates.AreAllowed) };
+        return given with
+        {
+            Dates = new ExpiryDates(Read, () => !_isBeforeGate && dates.AreAllowed) { AreDue = dates.AreDue },
+        };
 
         TimeBounds? Read()
         {

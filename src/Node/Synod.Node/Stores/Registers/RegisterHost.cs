@@ -49,7 +49,10 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
         _links = context.Links.Share();
         _logger = context.Setup.Loggers.CreateLogger("Synod.Registers");
         _files = context.Directory.OpenBelow(place.Name);
-        _dates = new ExpiryDates(new MajorityClock(context).Read, () => context.Board.Gate.IsOpen);
+        _dates = new ExpiryDates(new MajorityClock(context).Read, () => context.Board.Gate.IsOpen)
+        {
+            AreDue = new GateWait(context).Continues,
+        };
         _watch = new JournalWatch(place.Store, context.Journals);
         Copy = new RegisterCopy(
             place.Store, context.Keys.Node, context.Directory.Record.Identity,
