@@ -41,7 +41,9 @@ cat >/run/units/sshd.service <<END
 [Service]
 ExecStart=/usr/sbin/sshd -D -e -f /dev/null -h /run/sshd/host-key -o AuthorizedKeysFile=/run/sshd/operator-key.pub
 END
-rm -f /etc/machine-id
+# Without an id, systemd takes each boot for the first one, and enables a disabled service again.
+[ -e "$disk/machine-id" ] || tr -d - </proc/sys/kernel/random/uuid >"$disk/machine-id"
+cp --remove-destination "$disk/machine-id" /etc/machine-id
 mount --bind "$disk/home" /home
 getent passwd deployer >/dev/null || useradd --create-home --password '*' --shell /bin/sh deployer
 getent passwd sshd >/dev/null || useradd --system --home-dir /run/sshd sshd
