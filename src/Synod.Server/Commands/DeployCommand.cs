@@ -113,7 +113,7 @@ internal static class DeployCommand
                 doubts.Add($"{failure}. Make sure that {member.Name} does not run or start again");
                 continue;
             }
-            var machine = new MemberMachine(remotes[member.Host], program: null);
+            var machine = new MemberMachine(remotes[member.Host], program: null, folder.ProfileFlag);
             var files = MemberFiles.Of(plan.SettingsOf(member), folder.CertificatesDirectory);
             await machine.LookAsync(files, FolderStamp.None).ConfigureAwait(false);
             if (machine is { IsOwn: false, Facts.IsRunning: true })

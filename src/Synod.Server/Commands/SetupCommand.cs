@@ -85,7 +85,7 @@ internal sealed class SetupCommand
                 output.WriteLine("Wait until its leases and sessions have run out: a restored member starts at once.");
             }
             var restore = earlier is null ? "" : " --restore FILE";
-            output.WriteLine($"Then run: synod setup deploy --profile {ShellWord.Of(target)}{restore}");
+            output.WriteLine($"Then run: {folder.DeployCommand}{restore}");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;
@@ -123,7 +123,7 @@ internal sealed class SetupCommand
                 var delivery = folder.DeliveryTo(user) ?? $"give it its files in {folder.CertificatesDirectory}";
                 output.WriteLine($"{user} has a new certificate: {delivery}");
             }
-            output.WriteLine("The folder is written. To bring the machines there, run: synod setup deploy");
+            output.WriteLine($"The folder is written. To bring the machines there, run: {folder.DeployCommand}");
             return SynodCommandLine.ExitCodeDone;
         });
         return command;

@@ -35,6 +35,11 @@ internal sealed class ClusterFolder(string path)
             ? kind
             : null;
 
+    /// <summary>Ends each printed command, because SYNOD_PROFILE can name another cluster.</summary>
+    public string ProfileFlag => $"--profile {ShellWord.Of(path)}";
+
+    public string DeployCommand => $"synod setup deploy {ProfileFlag}";
+
     private string FoundingFile => Path.Combine(path, "unfounded");
 
     private string PlanFile => Path.Combine(path, "cluster.yaml");
@@ -87,7 +92,7 @@ internal sealed class ClusterFolder(string path)
     {
         if (Directory.Exists(FolderOfMember(name)))
         {
-            return $"synod setup deploy installs {FolderOfMember(name)}";
+            return $"{DeployCommand} installs {FolderOfMember(name)}";
         }
         if (name == AccessState.Root)
         {
@@ -130,7 +135,7 @@ internal sealed class ClusterFolder(string path)
         ProgramFolder.Own.RequireOutside(path);
         if (Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any())
         {
-            throw new IOException($"{path} is not empty; name a new folder, or run synod setup update");
+            throw new IOException($"{path} is not empty; name a new folder, or run synod setup update {ProfileFlag}");
         }
         PrivateFiles.CreateDirectory(path);
     });
@@ -145,7 +150,7 @@ internal sealed class ClusterFolder(string path)
         {
             throw new UserErrorException(
                 "clients with the old authority would refuse new certificates. Finish its replacement, which renews "
-                + "all; synod setup deploy says how",
+                + $"all; {DeployCommand} says how",
                 SynodCommandLine.ExitCodeFailure);
         }
         Check(plan);
@@ -193,7 +198,8 @@ internal sealed class ClusterFolder(string path)
         if (isNew && hadOwner && Issued.HasUnrevoked(name))
         {
             throw new UserErrorException(
-                $"the certificate of an earlier {name} would fit this user; first run: synod certs revoke {name}",
+                $"the certificate of an earlier {name} would fit this user; first run: synod certs revoke {name} "
+                + ProfileFlag,
                 SynodCommandLine.ExitCodeFailure);
         }
     }

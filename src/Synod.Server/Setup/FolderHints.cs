@@ -38,6 +38,6 @@ internal static class FolderHints
 
     public static string? OpenReplacement(ParseResult parsed) =>
         ClusterFolder.OfClient(parsed) is { } folder && new ReplacementFiles(folder.CertificatesDirectory).HasBegun
-            ? "the replacement of the authority is unfinished; synod setup deploy goes on"
+            ? $"the replacement of the authority is unfinished; {folder.DeployCommand} goes on"
             : null;
 }

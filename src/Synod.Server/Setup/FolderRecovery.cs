@@ -41,7 +41,7 @@ internal sealed class FolderRecovery(string path, RemoteMachines remotes, TextWr
         output.WriteLine($"""
             {path} has the settings and certificates of the members, and a new authority beside the old one.
             The clients go on with their old files. To let the members accept you, run:
-              synod setup deploy --profile {ShellWord.Of(path)}
+              {_folder.DeployCommand}
             """);
     }
 

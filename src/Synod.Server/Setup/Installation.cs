@@ -46,6 +46,9 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     /// <summary>The member's host and why it is not this machine; otherwise null.</summary>
     public string? AddressProblem { get; init; }
 
+    /// <summary>For the commands in a refusal. A member's machine does not know the operator's folder.</summary>
+    public string ProfileFlag { get; init; } = "--profile FOLDER";
+
     public FolderStamp Stamp { get; init; } = FolderStamp.None;
 
     public long InstalledStamp { get; init; }

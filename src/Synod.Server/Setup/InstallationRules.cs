@@ -19,7 +19,7 @@ internal static class InstallationRules
             return null;
         }
         var name = wanted.Settings[ServeSettings.Name];
-        var stop = wanted.IsRunning ? $"run synod member drain {name}, stop it, and " : "";
+        var stop = wanted.IsRunning ? $"run synod member drain {name} {wanted.ProfileFlag}, stop it, and " : "";
         return $"the data of {name} is in {present[ServeSettings.DataDirectory]}, where the folder does not look. "
             + $"First {stop}move the data to {wanted.Settings[ServeSettings.DataDirectory]}";
     }
@@ -57,7 +57,7 @@ internal static class InstallationRules
         }
         return wanted.Certificate is { } certificate && wanted.Revoked.Contains(certificate)
             ? $"the certificate of {wanted.Settings[ServeSettings.Name]} in the folder is revoked. Issue a new one "
-                + "with synod setup update --renew"
+                + $"with synod setup update --renew {wanted.ProfileFlag}"
             : null;
     }
 

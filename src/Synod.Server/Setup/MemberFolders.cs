@@ -16,7 +16,8 @@ internal sealed class MemberFolders(ClusterFolder folder, TextWriter output)
     {
         folder.Write(PlanOf(members));
         folder.EndFounding();
-        output.WriteLine($"{name} is a member, with the folder {folder.FolderOfMember(name)}. Run: synod setup deploy");
+        output.WriteLine(
+            $"{name} is a member, with the folder {folder.FolderOfMember(name)}. Run: {folder.DeployCommand}");
     }
 
     public void Removed(IEnumerable<Member> members, string name)
@@ -25,7 +26,7 @@ internal sealed class MemberFolders(ClusterFolder folder, TextWriter output)
         folder.EndFounding();
         if (folder.Forget(name, isMember: true))
         {
-            output.WriteLine("To disable its service and revoke its key, run: synod setup deploy");
+            output.WriteLine($"To disable its service and revoke its key, run: {folder.DeployCommand}");
         }
     }
 

@@ -120,13 +120,14 @@ internal sealed class AuthorityReplacement(string directory, MemberTrust[] membe
     {
         var authority = _files.Authority;
         var pair = $"{authority.CertificateFileOf(name)} {authority.KeyFileOf(name)}";
+        var flag = folder?.ProfileFlag ?? $"--directory {ShellWord.Of(directory)}";
         return step switch
         {
             ReplacementStep.RenewUsers when !_files.HasNewCertificate(name) =>
                 $"it is connected, but has no new files. Run synod {(folder is null ? "certs user" : "user add")} "
-                + $"{name}, or synod certs replace-authority --ignore-clients",
+                + $"{name} {flag}, or synod certs replace-authority --ignore-clients {flag}",
             ReplacementStep.RenewMembers when !_files.HasNewCertificate(name) =>
-                $"its hosts are not known here. Run synod certs member {name}=HOST first",
+                $"its hosts are not known here. Run synod certs member {name}=HOST {flag} first",
             _ when folder?.DeliveryTo(name) is { } delivery => delivery,
             ReplacementStep.RenewUsers => $"give it {authority.AuthorityFile} {pair}",
             ReplacementStep.RenewMembers => $"copy {pair}",

@@ -52,9 +52,8 @@ internal static class ReplaceAuthorityCommand
             {
                 return ExitCode.Ok;
             }
-            var next = ClusterFolder.Around(certificates) is null
-                ? "synod certs replace-authority again. A member loads new files within a second"
-                : "synod setup deploy";
+            var next = ClusterFolder.Around(certificates)?.DeployCommand
+                ?? "synod certs replace-authority again. A member loads new files within a second";
             UserFiles.Use(() => replacement.Explain(step, names, next));
             return StepIsOpen;
         });

@@ -118,7 +118,8 @@ internal sealed class UserActions(ClusterCalls calls, AccessReport report, Clust
         var hadCertificate = folder?.Forget(name, isMember: false);
         if (hadCertificate == true)
         {
-            report.Note($"its certificate would fit a later user with this name, so run: synod certs revoke {name}");
+            report.Note($"its certificate would fit a later user with this name, so run: synod certs revoke {name} "
+                + folder!.ProfileFlag);
         }
     }
 

@@ -159,6 +159,16 @@ public sealed class OperatorMistakeTests : CommandTest
         Assert.Contains("--no-block", (Of("n1") with { Founding = ["restore", "file"] }).Commands()[^1]);
     }
 
+    [Theory]
+    [InlineData("setup update --set log-format=json")]
+    [InlineData("certs member n1=127.0.0.1")]
+    public async Task A_printed_deployment_names_the_folder_of_the_command(string line)
+    {
+        await SucceedAsync(New);
+
+        Assert.Matches(@"synod setup deploy --profile \S+prod", await SucceedAsync($"{line} --profile ~/prod"));
+    }
+
     private static byte[] Read(string file) => File.ReadAllBytes(file);
 
     private Installation Of(string name, string cluster = "prod")

@@ -77,7 +77,7 @@ internal sealed class Deployment(
             else
             {
                 throw Failure($"stopped after {options.WaitMax.TotalSeconds:0} s, because {obstacle.TrimEnd('.')}. See "
-                    + "synod check, and repeat this command");
+                    + $"synod check {folder.ProfileFlag}, and repeat this command");
             }
             state = await _survey.LookAsync().ConfigureAwait(false);
         }
@@ -224,7 +224,7 @@ internal sealed class Deployment(
             var position = $"{step} {string.Join(' ', names)}";
             if (position == last && DeploymentPlanner.Plan(state) is [])
             {
-                replacement.Explain(step, names, "synod setup deploy");
+                replacement.Explain(step, names, folder.DeployCommand);
                 return options.AreClientsReady ? ExitCode.Failed : ExitCode.Ok;
             }
             if (step != ReplacementStep.RenewUsers)

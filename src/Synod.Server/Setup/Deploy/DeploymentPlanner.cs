@@ -47,7 +47,7 @@ internal static class DeploymentPlanner
                where member is { HasOldMemberList: true, HasOldCertificates: false, Changes: [] }
                select new DeploymentStep(StepKind.Refresh, member.Name, "the list of members"),
             .. Repairs(running),
-            .. staying.Except(reached).Select(static member => Stop(Unreachable(member))),
+            .. staying.Except(reached).Select(member => Stop(Unreachable(state, member))),
             .. Restarts(state, running),
         ];
         return steps.Count > 0 ? steps : WaitForStrength(state);
@@ -113,7 +113,7 @@ internal static class DeploymentPlanner
             yield return member switch
             {
                 _ when IsMember(state, member.Name) => Wait($"{member.Name} has no vote yet"),
-                { Unreachable: not null } => Stop(Unreachable(member)),
+                { Unreachable: not null } => Stop(Unreachable(state, member)),
                 { HasData: true } =>
                     Stop($"the machine of {member.Name} has the data of an earlier member; move it away"),
                 _ => new(StepKind.Add, member.Name),
@@ -178,9 +178,9 @@ internal static class DeploymentPlanner
 
     private static bool IsMember(DeploymentState state, string name) => state.Members.Any(each => each.Name == name);
 
-    private static string Unreachable(MachineState member) =>
+    private static string Unreachable(DeploymentState state, MachineState member) =>
         $"{member.Name} cannot be reached: {member.Unreachable}. If its machine is lost, run synod setup update "
-        + $"--remove {member.Name}";
+        + $"--remove {member.Name} {state.ProfileFlag}";
 
     private static DeploymentStep Silence(DeploymentState state) =>
         Wait($"the cluster does not answer: {state.Silence}");

@@ -67,6 +67,9 @@ internal sealed record DeploymentState(IReadOnlyList<MachineState> Members)
     /// <summary>The removed members whose service and certificates remain.</summary>
     public IReadOnlyList<MachineState> Retired { get; init; } = [];
 
+    /// <summary>See <see cref="ClusterFolder.ProfileFlag"/>.</summary>
+    public string ProfileFlag { get; init; } = "";
+
     public bool AllowsDowntime { get; init; }
 
     /// <summary>Whether this deployment has seen full strength. A later weakness can then be its own doing.</summary>

@@ -73,7 +73,7 @@ internal sealed class DeploymentSurvey(
                 states[member] = new MachineState(member.Name) { Unreachable = failure };
                 continue;
             }
-            _machines.TryAdd(member, new MemberMachine(remotes[member.Host], options.Program));
+            _machines.TryAdd(member, new MemberMachine(remotes[member.Host], options.Program, folder.ProfileFlag));
             states[member] = await _machines[member].LookAsync(_files[member], stamp).ConfigureAwait(false);
         }
         // A cluster and its restored copy have one authority. The folder must not follow the answers of the other.
@@ -91,6 +91,7 @@ internal sealed class DeploymentSurvey(
             Removing = Plan.Removing,
             Retired = [.. Plan.Retired.Select(member => states[member] with { IsRunning = RunsOwnService(member) })],
             AllowsDowntime = options.AllowsDowntime,
+            ProfileFlag = folder.ProfileFlag,
         };
     }
 

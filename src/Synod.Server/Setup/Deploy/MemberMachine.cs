@@ -6,7 +6,8 @@ namespace Synod.Server.Setup.Deploy;
 /// <summary>Compares a machine with its member's files, and runs an <see cref="Installation"/> there.</summary>
 /// <param name="shell">The machine.</param>
 /// <param name="program">The program that it should have; null to keep the installed one.</param>
-internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
+/// <param name="profileFlag">See <see cref="ClusterFolder.ProfileFlag"/>.</param>
+internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, string profileFlag)
 {
     /// <summary>In memory, because it has the member's key.</summary>
     private const string Folder = "/run/synod-deploy";
@@ -45,6 +46,7 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program)
         {
             Settings = files.Settings,
             Stamp = stamp,
+            ProfileFlag = profileFlag,
             Certificate = files.CertificateId,
             ReplacesProgram = !Facts.HasPackage && program?.IsInstalledOn(Facts) == false,
         };
