@@ -426,7 +426,21 @@ def stop_with_old_copy(operator: Operator) -> None:
     operator.run("setup", "update", "--add", f"n4={operator.machines[3].host}")
     operator.deploy()
     operator.run("setup", "stop", copy, code=1, says="n4")
-    operator.deploy()
+    operator.deploy("--start-again")
+
+
+def stale_profile(operator: Operator) -> None:
+    """Neither a reboot nor an ordinary deployment starts a stopped cluster, also from a copy without the mark."""
+    copy = shutil.copytree(operator.folder, operator.folder.with_name("before the stop"))
+    operator.run("setup", "stop", operator.folder)
+    operator.machines[0].switch_off()
+    operator.machines[0].boot()
+    assert operator.machines[0].service("UnitFileState") == "disabled"
+    for folder in (operator.folder, copy):
+        operator.deploy("--profile", folder, code=1, says="--start-again")
+    assert all(machine.service("MainPID") == "0" for machine in operator.machines)
+    operator.deploy("--start-again", says="n1: install and start")
+    operator.deploy(says="No machine differs")
 
 
 def forgotten_stop(operator: Operator) -> None:
@@ -451,6 +465,7 @@ def mistakes(operator: Operator) -> None:
     for mistake in (broken_files, closed_port, moved_data):
         mistake(operator)
     writer.finish(operator.machines)
+    stale_profile(operator)
     stop_with_old_copy(operator)
     forgotten_stop(operator)
     writer.verify(operator.machines, writer.acknowledged)

@@ -29,6 +29,10 @@ internal static class DeployCommand
         {
             Description = "Restart members although the cluster cannot spare one.",
         };
+        var startsAgain = new Option<bool>("--start-again")
+        {
+            Description = "Start the cluster after synod setup stop. No restored one may serve in its place.",
+        };
         var wait = new Option<ushort>("--wait")
         {
             Description = "How long to wait for the cluster between two steps.",
@@ -41,7 +45,7 @@ internal static class DeployCommand
             "It changes only what differs, and restarts one member at a time, behind a drain. It stops at the first\n" +
             "failure, and goes on when you repeat it. Your login must be root, or have sudo without a password.")
         {
-            Profile.CreateOption(), isDry, restore, program, ready, downtime, wait,
+            Profile.CreateOption(), isDry, restore, program, ready, downtime, startsAgain, wait,
         };
         command.SetAction((parsed, cancellation) => WithMachinesAsync(parsed, remotes =>
         {
@@ -56,6 +60,7 @@ internal static class DeployCommand
                 Backup = backup,
                 Origin = backup is null ? "" : ProgramFolder.DigestOf(backup),
                 AllowsDowntime = parsed.GetValue(downtime),
+                StartsAgain = parsed.GetValue(startsAgain),
                 AreClientsReady = parsed.GetValue(ready),
                 WaitMax = TimeSpan.FromSeconds(parsed.GetValue(wait)),
             };
@@ -105,6 +110,14 @@ internal static class DeployCommand
         plan.Validate();
         List<string> doubts = [];
         List<string> listed = [];
+        try
+        {
+            folder.MarkStopped();
+        }
+        catch (UserErrorException e)
+        {
+            doubts.Add(e.Message); // A read-only copy of the folder must still stop the members.
+        }
         await remotes.ConnectAsync(plan.Members.Select(static member => member.Host)).ConfigureAwait(false);
         foreach (var member in plan.Members)
         {
@@ -121,6 +134,7 @@ internal static class DeployCommand
                 doubts.Add($"{member.Host} runs with the settings of another member or cluster, and was not stopped");
                 continue;
             }
+            await machine.MarkStoppedAsync().ConfigureAwait(false);
             await machine.DisableAsync().ConfigureAwait(false);
             streams.Output.WriteLine($"{member.Name} does not run, and does not start with its machine.");
             listed.AddRange(machine.ListedMembers());

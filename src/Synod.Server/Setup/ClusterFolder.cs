@@ -35,12 +35,17 @@ internal sealed class ClusterFolder(string path)
             ? kind
             : null;
 
+    /// <summary>Whether <c>synod setup stop</c> has run. The machines that it has reached have a mark too.</summary>
+    public bool IsStopped => File.Exists(StoppedFile);
+
     /// <summary>Ends each printed command, because SYNOD_PROFILE can name another cluster.</summary>
     public string ProfileFlag => $"--profile {ShellWord.Of(path)}";
 
     public string DeployCommand => $"synod setup deploy {ProfileFlag}";
 
     private string FoundingFile => Path.Combine(path, "unfounded");
+
+    private string StoppedFile => Path.Combine(path, "stopped");
 
     private string PlanFile => Path.Combine(path, "cluster.yaml");
 
@@ -139,6 +144,10 @@ internal sealed class ClusterFolder(string path)
         }
         PrivateFiles.CreateDirectory(path);
     });
+
+    public void MarkStopped() => UserFiles.Write(StoppedFile, "");
+
+    public void EndStop() => UserFiles.Use(() => File.Delete(StoppedFile));
 
     public void EndFounding() => UserFiles.Use(() => File.Delete(FoundingFile));
 

@@ -99,6 +99,12 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     /// <summary>Marks a founder that has never started. It has the digest of the backup, or is empty.</summary>
     public string PreparedFile => FileOfCluster("prepared");
 
+    /// <summary>Whether the machine has <see cref="StoppedFile"/>.</summary>
+    public bool IsStopped { get; init; }
+
+    /// <summary>The mark of <c>synod setup stop</c>. It holds for every copy of the operator's folder.</summary>
+    public string StoppedFile => FileOfCluster("stopped");
+
     /// <summary>Whether the member can have voted. A prepared founder whose data is gone counts too.</summary>
     public bool HasBegun => this switch
     {

@@ -6,7 +6,7 @@ namespace Synod.Server.Setup;
 internal static class InstallationRules
 {
     public static string? Refusal(Installation wanted) =>
-        OfWrongFolder(wanted) ?? OfMovedData(wanted) ?? OfFounding(wanted) ?? OfProgram(wanted);
+        OfWrongFolder(wanted) ?? OfMovedData(wanted) ?? OfFounding(wanted) ?? OfProgram(wanted) ?? OfStop(wanted);
 
     /// <summary>A deployment checks this for all machines before its first step.</summary>
     public static string? OfWrongFolder(Installation wanted) => OfOtherData(wanted) ?? OfFolder(wanted);
@@ -71,6 +71,11 @@ internal static class InstallationRules
         { IsRunning: true } => "the service runs. If its cluster has never begun, first run: systemctl stop synod",
         _ => null,
     };
+
+    private static string? OfStop(Installation wanted) => wanted.IsStopped
+        ? "synod setup stop has stopped this cluster, and a restored one can serve in its place. If none does, delete "
+            + wanted.StoppedFile
+        : null;
 
     /// <summary>A running node would load libraries of the new program.</summary>
     private static string? OfProgram(Installation wanted) => wanted is { ReplacesProgram: true, IsRunning: true }

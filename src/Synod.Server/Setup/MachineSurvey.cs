@@ -55,6 +55,7 @@ internal sealed class MachineSurvey(string machine, Func<string, Task<string>> r
             IsRunning = await IsRunningAsync().ConfigureAwait(false),
             FoundedFrom = await ReadAsync(wanted.FoundedFile).ConfigureAwait(false),
             PreparedFrom = await ReadAsync(wanted.PreparedFile).ConfigureAwait(false),
+            IsStopped = await HasAsync(wanted.StoppedFile).ConfigureAwait(false),
             InstalledStamp = stamp,
             Revoked = await ReadRevokedAsync(data).ConfigureAwait(false),
             Digests = await ReadDigestsAsync().ConfigureAwait(false),

@@ -160,6 +160,18 @@ public sealed class DeploymentRuleTests
             "cut short", MachineRules.OfOrigin([prepared with { FoundedFrom = null }], founds: true, null, monday));
     }
 
+    [Fact]
+    public void No_step_touches_a_stopped_cluster()
+    {
+        var down = new DeploymentState([new("n1") { HasData = true }]) { ProfileFlag = "--profile prod" };
+
+        Assert.Equal(StepKind.Start, KindsOf(down)[0]);
+        Assert.Matches(
+            "^stop, .*--profile prod --start-again$",
+            $"{Assert.Single(DeploymentPlanner.Plan(down with { StaysStopped = true }))}");
+        Assert.Matches("synod setup stop", InstallationRules.Refusal(s_machine with { IsStopped = true }));
+    }
+
     private static HashSet<StepKind> RunWorlds(Func<DeploymentState, DeploymentState> distort)
     {
         HashSet<StepKind> taken = [];

@@ -28,6 +28,10 @@ internal sealed class Deployment(
             output.WriteLine("Nothing was changed.");
             return plan is [.., { Kind: StepKind.Stop }] ? ExitCode.Failed : ExitCode.Ok;
         }
+        if (options.StartsAgain)
+        {
+            await EndStopAsync().ConfigureAwait(false);
+        }
         await ConvergeAsync(state).ConfigureAwait(false);
         output.WriteLine("The machines have what the folder says, and the cluster is at full strength.");
         if (options.Backup is not null)
@@ -52,6 +56,15 @@ internal sealed class Deployment(
                 output.WriteLine($"{member.Name}: {note}");
             }
         }
+    }
+
+    private async Task EndStopAsync()
+    {
+        foreach (var machine in _survey.StoppedMachines)
+        {
+            await machine.EndStopAsync().ConfigureAwait(false);
+        }
+        folder.EndStop();
     }
 
     private async Task ConvergeAsync(DeploymentState state)

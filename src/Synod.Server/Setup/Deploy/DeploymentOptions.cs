@@ -19,6 +19,9 @@ internal sealed record DeploymentOptions
 
     public bool AllowsDowntime { get; init; }
 
+    /// <summary>Whether the deployment ends the effect of <c>synod setup stop</c>.</summary>
+    public bool StartsAgain { get; init; }
+
     public bool AreClientsReady { get; init; }
 
     /// <summary>How long the deployment waits between two steps.</summary>

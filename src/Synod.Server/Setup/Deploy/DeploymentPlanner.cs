@@ -59,6 +59,12 @@ internal static class DeploymentPlanner
 
     private static string? Obstacle(DeploymentState state)
     {
+        // Both clusters would accept writes, and grant the same locks.
+        if (state.StaysStopped)
+        {
+            return "synod setup stop has stopped this cluster, and a restored one can serve in its place. If none "
+                + $"does, run synod setup deploy {state.ProfileFlag} --start-again";
+        }
         var missed = state.Members.Where(static member => member.Unreachable is not null).ToList();
         // Two deployments exclude each other only if both lock a majority.
         if (missed.Count > 0 && (Founds(state) || missed.Count * 2 >= state.Members.Count))

@@ -70,6 +70,9 @@ internal sealed record DeploymentState(IReadOnlyList<MachineState> Members)
     /// <summary>See <see cref="ClusterFolder.ProfileFlag"/>.</summary>
     public string ProfileFlag { get; init; } = "";
 
+    /// <summary>Whether <c>synod setup stop</c> has run, and the operator has not asked for a start.</summary>
+    public bool StaysStopped { get; init; }
+
     public bool AllowsDowntime { get; init; }
 
     /// <summary>Whether this deployment has seen full strength. A later weakness can then be its own doing.</summary>

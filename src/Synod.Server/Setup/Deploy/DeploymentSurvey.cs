@@ -23,6 +23,9 @@ internal sealed class DeploymentSurvey(
     /// <summary>What the members have said about their certificates in the last look.</summary>
     public MemberTrust[] Trust { get; private set; } = [];
 
+    public IEnumerable<MemberMachine> StoppedMachines =>
+        Plan.Members.Select(MachineOf).OfType<MemberMachine>().Where(static machine => machine.Facts.IsStopped);
+
     public ClusterAccess AccessWith(CancellationToken limit) => new(folder.CertificatesDirectory, _running, limit);
 
     /// <summary>Null if it is unreachable.</summary>
@@ -92,6 +95,7 @@ internal sealed class DeploymentSurvey(
             Retired = [.. Plan.Retired.Select(member => states[member] with { IsRunning = RunsOwnService(member) })],
             AllowsDowntime = options.AllowsDowntime,
             ProfileFlag = folder.ProfileFlag,
+            StaysStopped = !options.StartsAgain && (folder.IsStopped || StoppedMachines.Any()),
         };
     }
 

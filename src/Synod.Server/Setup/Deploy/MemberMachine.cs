@@ -136,6 +136,21 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, s
         }
     }
 
+    public async Task MarkStoppedAsync()
+    {
+        if (IsOwn)
+        {
+            _isSurveyed = false;
+            await shell.RunAsync([["touch", Facts.StoppedFile], ["sync", "-f", "/etc"]]).ConfigureAwait(false);
+        }
+    }
+
+    public Task EndStopAsync()
+    {
+        _isSurveyed = false;
+        return shell.RunAsync([["rm", "-f", Facts.StoppedFile]]);
+    }
+
     /// <summary>The members in the installed settings, each as <c>NAME=URL</c>.</summary>
     public string[] ListedMembers() =>
         IsOwn ? ClusterPlan.Split(Facts.InstalledSettings.GetValueOrDefault(ServeSettings.InitialCluster, "")) : [];
