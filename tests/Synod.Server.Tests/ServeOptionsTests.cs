@@ -366,6 +366,27 @@ public sealed class ServeOptionsTests
     private static string Cluster(int count) =>
         string.Join(',', Enumerable.Range(1, count).Select(i => $"n{i}=http://10.0.0.{i}:2380"));
 
+    [Theory]
+    [InlineData("1", true)]
+    [InlineData("8", true)]
+    [InlineData("999999", true)]
+    [InlineData("1000000", false)]
+    [InlineData("0", false)]
+    [InlineData("-1", false)]
+    public void A_quota_in_another_unit_than_bytes_is_refused(string value, bool isRefused)
+    {
+        Dictionary<string, string> flags = new() { ["quota-backend-bytes"] = value };
+
+        if (isRefused)
+        {
+            Assert.Matches("too small.* for 8 GiB", Assert.Single(ReadBad(flags)));
+        }
+        else
+        {
+            ReadGood(flags);
+        }
+    }
+
     private static ServeOptions ReadGood(Dictionary<string, string> flags)
     {
         var options = ServeOptionsReader.Read(SettingSources.Gather(flags, Nothing, _ => ""), out var errors);

@@ -263,12 +263,20 @@ internal sealed partial class ServeOptionsReader : ISettingReader
             : null;
 
     /// <summary>
-    /// Every number is valid, as in etcd. A negative number means no quota in etcd. In Synod, memory still limits the
-    /// store.
+    /// As in etcd, 0 is the default, and a negative number means no quota. Memory then still limits the store. A tiny
+    /// quota is a mistaken unit.
     /// </summary>
     private long ReadQuota()
     {
+        const long Least = 1_000_000;
         var bytes = ReadNumber(ServeSettings.QuotaBackendBytes, long.MinValue, long.MaxValue, "of bytes") ?? 0;
+        if (bytes is > 0 and < Least)
+        {
+            Refuse(
+                ServeSettings.QuotaBackendBytes,
+                $"{bytes} bytes is too small: write 0 for the default, or at least {Least}, such as "
+                + "8589934592 for 8 GiB");
+        }
         return bytes < 0 ? long.MaxValue : bytes;
     }
 
