@@ -506,12 +506,14 @@ def upgrade(operator: Operator) -> None:
     assert first.shell("synod --version") == version
     wait_for("both versions read each other's reports", lambda: not re.search(
         "unchecked|not checked|down", operator.end(operator.start("check"))))
-    operator.deploy("--program", pathlib.Path(operator.released).parent, says="n1: drain, and restart for the program")
+    released = pathlib.Path(operator.released).parent
+    operator.deploy("--program", released, says=f"n1: drain, and restart for the program from {re.escape(version)} to")
     assert first.shell("synod --version") != version
 
     operator.deploy(says="n3: drain, and restart for the program.*the way back")
     assert all(machine.shell("synod --version") == version for machine in operator.machines)
     wait_for("the new format begins", lambda: first.shell("head -1 /var/lib/synod/identity").endswith("9"))
+    operator.deploy("--program", released, code=1, says="the way back to .* has ended")
     operator.require_one_at_a_time()
     writer.finish(operator.machines)
 

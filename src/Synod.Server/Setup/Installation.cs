@@ -41,6 +41,18 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     /// <summary>Null if the machine has no program that runs.</summary>
     public string? InstalledVersion { get; init; }
 
+    /// <summary>The version of the program that a deployment brings; null until that is known.</summary>
+    public string? OfferedVersion { get; init; }
+
+    /// <summary>The format of the data directory; 0 if it is unknown.</summary>
+    public int DataFormat { get; init; }
+
+    /// <summary>Names both versions for the plan.</summary>
+    public string ProgramChange => $"the program from {InstalledVersion ?? "none"} to "
+        + (OfferedVersion is not null && OfferedVersion == InstalledVersion
+            ? "another build of it"
+            : OfferedVersion ?? "that of --program");
+
     public bool HasLink { get; init; }
 
     /// <summary>The member's host and why it is not this machine; otherwise null.</summary>

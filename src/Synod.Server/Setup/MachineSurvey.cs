@@ -49,6 +49,7 @@ internal sealed class MachineSurvey(string machine, Func<string, Task<string>> r
             HasPackage = hasPackage,
             HasProgram = await HasAsync(executable).ConfigureAwait(false),
             InstalledVersion = (await LinesAsync($"{executable} --version").ConfigureAwait(false)).FirstOrDefault(),
+            DataFormat = await ReadFormatAsync(hasMember ? presentData! : data).ConfigureAwait(false),
             HasLink = await HasAsync(Installation.Link).ConfigureAwait(false),
             HasUser = await LinesAsync($"getent passwd {Installation.User}").ConfigureAwait(false) is not [],
             MissingBackups = backups is null || await MayExistAsync(backups).ConfigureAwait(false) ? null : backups,
@@ -84,6 +85,13 @@ internal sealed class MachineSurvey(string machine, Func<string, Task<string>> r
     private async Task<bool> HasMemberAsync(string directory) =>
         (await LinesAsync(ShellWord.Line("ls", "-A", "--", directory)).ConfigureAwait(false))
             .Intersect(DamagedFiles.IdentityNames).Any();
+
+    /// <summary>The first line of the identity ends with the format.</summary>
+    private async Task<int> ReadFormatAsync(string data) =>
+        await LinesAsync($"head -n 1 {ShellWord.ForSh($"{data}/identity")}").ConfigureAwait(false) is [var line]
+        && int.TryParse(line.Split(' ')[^1], CultureInfo.InvariantCulture, out var format)
+            ? format
+            : 0;
 
     /// <summary>The node skips a damaged line too.</summary>
     private async Task<HashSet<ulong>> ReadRevokedAsync(string data) =>

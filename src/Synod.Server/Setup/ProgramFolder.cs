@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Reflection;
 using System.Security.Cryptography;
 using Synod.Server.CommandLine;
@@ -21,9 +23,30 @@ internal sealed class ProgramFolder(string path)
         field ??= UserFiles.Use(() => Files().ToDictionary(static file => Path.GetFileName(file), DigestOf));
 
     /// <summary>Whether the output of <c>synod --version</c> names a later version than that of this process.</summary>
-    public static bool IsNewer(string? version) => NumberOf(version) is { } other && other > NumberOf(OwnVersion);
+    public static bool IsNewer(string? version) => Compare(version, OwnVersion) > 0;
 
-    public static bool IsOlder(string? version) => NumberOf(version) is { } other && other < NumberOf(OwnVersion);
+    /// <summary>Positive if the first version is the later one; null if one of them is unknown.</summary>
+    public static int? Compare(string? first, string? second) =>
+        NumberOf(first) is { } one && NumberOf(second) is { } other ? one.CompareTo(other) : null;
+
+    /// <summary>Null if the program is for another system. Its copy on a member then tells the version.</summary>
+    public async Task<string?> ReadVersionAsync()
+    {
+        if (this == Own)
+        {
+            return OwnVersion;
+        }
+        try
+        {
+            var executable = Path.GetFullPath(Path.Combine(path, "synod"));
+            var result = await Process.RunAndCaptureTextAsync(executable, ["--version"]).ConfigureAwait(false);
+            return result.ExitStatus.ExitCode == 0 ? result.StandardOutput.Trim() : null;
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Says that a machine keeps another program than this process; otherwise null.</summary>
     public static string? KeptNote(Installation machine, ProgramFolder? offered) => machine switch
@@ -65,8 +88,10 @@ internal sealed class ProgramFolder(string path)
         : throw new UserErrorException(
             [$"{path} has no executable to install; use the package, an archive, or the output of dotnet publish"]);
 
-    private static Version? NumberOf(string? version) =>
-        Version.TryParse(version?.Split('+', '-')[0], out var number) ? number : null;
+    /// <summary>A fourth number is a checksum, which has no order.</summary>
+    private static Version? NumberOf(string? version) => Version.TryParse(version?.Split('+', '-')[0], out var number)
+        ? new Version(number.Major, number.Minor, Math.Max(number.Build, 0))
+        : null;
 
     private static bool IsOfProgram(string file) =>
         Path.GetFileName(file).Split('.', 2) is ["synod"] or ["synod", "dbg" or "deps.json" or "runtimeconfig.json"]

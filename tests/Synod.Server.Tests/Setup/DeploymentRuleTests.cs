@@ -11,6 +11,15 @@ public sealed class DeploymentRuleTests
     private static readonly Installation s_machine =
         new("", new Dictionary<string, string> { ["name"] = "n1", ["data-dir"] = "/data" });
 
+    private static readonly Installation s_upgraded = s_machine with
+    {
+        HasProgram = true,
+        ReplacesProgram = true,
+        InstalledVersion = "0.5.7+abc",
+        HasData = true,
+        IsRunning = true,
+    };
+
     [Fact]
     [Trait("Category", "Slow")]
     public void A_deployment_is_safe_under_faults_and_ends_without_them()
@@ -121,8 +130,6 @@ public sealed class DeploymentRuleTests
         Assert.Empty(Named(state));
         Assert.Equal(["n3"], Named(state with { Members = older }));
         Assert.Equal(["n2"], Named(state with { Members = [.. older[..2], older[2] with { IsRunning = false }] }));
-        Assert.True(ProgramFolder.IsOlder("0.0.1+abc"));
-        Assert.False(ProgramFolder.IsOlder("99.0.1+abc") || ProgramFolder.IsOlder(null));
 
         static IEnumerable<string> Named(DeploymentState state) =>
             from step in DeploymentPlanner.Plan(state)
@@ -138,14 +145,37 @@ public sealed class DeploymentRuleTests
         Assert.Equal([StepKind.Stop], KindsOf(new(members)));
     }
 
-    [Fact]
-    public void Only_a_named_program_replaces_a_newer_one()
+    [Theory]
+    [InlineData("0.5.8+abc", 9, false, null)]
+    [InlineData("0.4.445+abc", 8, false, "To go back")]
+    [InlineData("0.4.445+abc", 8, true, null)]
+    [InlineData("0.4.445+abc", 9, true, "has ended")]
+    [InlineData("0.5.6+abc", 9, false, "has ended")]
+    [InlineData("0.5.7-modified+abc", 9, false, "another build")]
+    [InlineData("0.5.7.123", 9, false, "another build")]
+    [InlineData("0.5.7-modified+abc", 9, true, null)]
+    public void Only_a_named_program_replaces_a_newer_one_and_only_on_the_way_back(
+        string offered, int format, bool isNamed, string? refusal)
     {
-        var newer = s_machine with { HasProgram = true, ReplacesProgram = true, InstalledVersion = "99.0.1+abc" };
+        var machine = s_upgraded with { OfferedVersion = offered, DataFormat = format };
 
-        Assert.Matches("newer program", MachineRules.OfProgram(newer, new()));
-        Assert.Null(MachineRules.OfProgram(newer, new() { AllowsDowngrade = true }));
-        Assert.Null(MachineRules.OfProgram(newer with { InstalledVersion = "0.4.900+abc" }, new()));
+        var found = MachineRules.OfProgram(machine, [machine], new() { AllowsDowngrade = isNamed });
+
+        Assert.Matches(refusal ?? "^$", found ?? "");
+        Assert.Equal($"the program from 0.5.7+abc to {offered}", machine.ProgramChange);
+    }
+
+    [Fact]
+    public void The_way_back_is_open_while_a_member_runs_the_older_version_and_for_a_restore()
+    {
+        var machine = s_upgraded with { OfferedVersion = "0.5.6+abc", DataFormat = 9 };
+        var older = machine with { InstalledVersion = "0.5.6+abc", ReplacesProgram = false };
+        var emptied = machine with { HasData = false, IsRunning = false };
+        var named = new DeploymentOptions { AllowsDowngrade = true };
+
+        Assert.Null(MachineRules.OfProgram(machine, [machine, older], named));
+        Assert.NotNull(MachineRules.OfProgram(machine, [machine, older with { IsRunning = false }], named));
+        Assert.Null(MachineRules.OfProgram(emptied, [emptied], named));
     }
 
     [Fact]

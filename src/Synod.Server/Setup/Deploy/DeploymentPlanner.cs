@@ -40,7 +40,8 @@ internal static class DeploymentPlanner
         List<DeploymentStep> steps =
         [
             .. Founding(state),
-            .. reached.Except(running).Select(static member => WithSettings(StepKind.Start, member)),
+            .. reached.Except(running)
+                .Select(static member => WithSettings(StepKind.Start, member, member.ProgramChange)),
             .. Certificates(state, running),
             .. Membership(state),
             .. from member in running

@@ -25,8 +25,11 @@ internal sealed record MachineState(string Name)
     /// <summary>Whether this deployment has tried to end that problem.</summary>
     public bool WasRepaired { get; init; }
 
-    /// <summary>Whether it has an older version than this process, and the deployment replaces that.</summary>
+    /// <summary>Whether it has an older version than the program that the deployment installs.</summary>
     public bool NeedsUpgrade { get; init; }
+
+    /// <summary>Empty unless an installed program is replaced.</summary>
+    public string ProgramChange { get; init; } = "";
 
     public bool HasOldCertificates { get; init; }
 

@@ -41,6 +41,7 @@ internal sealed record DeploymentStep(StepKind Kind, string Member = "", string 
     {
         StepKind.Prepare => $"{Member}: install as a founder",
         StepKind.Found => "found the cluster",
+        StepKind.Start when Detail.Length > 0 => $"{Member}: install and start, and change {Detail}",
         StepKind.Start => $"{Member}: install and start",
         StepKind.Refresh => $"{Member}: install {Detail}, without a restart",
         StepKind.Repair => $"{Member}: install its settings again, because {Detail}",

@@ -213,7 +213,7 @@ internal sealed class DeploymentSurvey(
             // A new member has no folder yet, and so no stamp.
             var stamp = Plan.Members.Contains(member) && facts.Stamp.Own != 0 ? facts.InstalledStamp : 0;
             if ((InstallationRules.OfWrongFolder(facts with { InstalledStamp = stamp })
-                ?? MachineRules.OfProgram(facts, options)) is { } refusal)
+                ?? MachineRules.OfProgram(facts, machines.Values, options)) is { } refusal)
             {
                 throw Refusal($"{member.Name} on {member.Host}: {refusal}");
             }

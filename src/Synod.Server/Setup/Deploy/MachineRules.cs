@@ -1,19 +1,35 @@
 using Synod.Server.Serving;
+using Synod.Storage.Identity;
 
 namespace Synod.Server.Setup.Deploy;
 
 /// <summary>Why the options of a deployment do not fit its machines.</summary>
 internal static class MachineRules
 {
-    public static string? OfProgram(Installation machine, DeploymentOptions options) => machine switch
+    /// <param name="machine">The machine that would get the program.</param>
+    /// <param name="all">The machines of all members.</param>
+    /// <param name="options">The options.</param>
+    public static string? OfProgram(Installation machine, IEnumerable<Installation> all, DeploymentOptions options)
     {
-        { HasProgram: false } when options.Program is null =>
-            "it has no program, and this one is not for Linux. Name the unpacked archive for Linux in --program",
-        { ReplacesProgram: true } when !options.AllowsDowngrade && ProgramFolder.IsNewer(machine.InstalledVersion) =>
-            $"it has the newer program {machine.InstalledVersion}. Deploy with that one. To go back, name the older "
-            + "one in --program",
-        _ => null,
-    };
+        if (!machine.HasProgram && options.Program is null)
+        {
+            return "it has no program, and this one is not for Linux. Name the unpacked archive for Linux in --program";
+        }
+        var (installed, offered) = (machine.InstalledVersion, machine.OfferedVersion);
+        return (machine.ReplacesProgram ? ProgramFolder.Compare(installed, offered) : null) switch
+        {
+            > 0 when !HasWayBack([.. all.Where(static each => each is { HasData: true, HasBegun: true })], offered) =>
+                $"it has the newer program {installed}, and the way back to {offered} has ended. Deploy with the "
+                + "newer one, or restore a backup from before the upgrade",
+            > 0 when !options.AllowsDowngrade =>
+                $"it has the newer program {installed}. Deploy with that one. To go back to {offered}, name its "
+                + "folder in --program",
+            0 when !options.AllowsDowngrade =>
+                $"it has another build of the same version, {installed}, which can be newer. Deploy with that one, or "
+                + "name the folder of yours in --program",
+            _ => null,
+        };
+    }
 
     /// <summary>All founders need the same origin, and a backup must not be ignored.</summary>
     /// <param name="machines">The machines of the members.</param>
@@ -44,4 +60,9 @@ internal static class MachineRules
             _ => null,
         }).OfType<string>().FirstOrDefault();
     }
+
+    /// <summary>No new format begins while a member runs the older version, or before all have started anew.</summary>
+    private static bool HasWayBack(List<Installation> members, string? version) =>
+        members.Exists(each => each.IsRunning && ProgramFolder.Compare(each.InstalledVersion, version) <= 0)
+        || members.TrueForAll(static each => each.DataFormat < DirectoryText.GateFormat);
 }

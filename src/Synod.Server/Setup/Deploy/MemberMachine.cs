@@ -19,6 +19,7 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, s
     private MemberFiles _files = null!;
     private bool _isSurveyed;
     private bool _hasNextProgram;
+    private string? _offeredVersion;
     private bool _wasRepaired;
 
     /// <summary>The result of the last <see cref="LookAsync"/>.</summary>
@@ -41,11 +42,16 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, s
             Facts = await _survey.CompleteAsync(new Installation(Folder, files.Settings)).ConfigureAwait(false);
             _isSurveyed = true;
         }
+        if (_files is null && program is not null)
+        {
+            _offeredVersion = await program.ReadVersionAsync().ConfigureAwait(false);
+        }
         _files = files;
         Facts = Facts with
         {
             Settings = files.Settings,
             Stamp = stamp,
+            OfferedVersion = _offeredVersion,
             ProfileFlag = profileFlag,
             Certificate = files.CertificateId,
             ReplacesProgram = !Facts.HasPackage && program?.IsInstalledOn(Facts) == false,
@@ -58,8 +64,9 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, s
             HasData = Facts.HasData || obstacle is not null,
             HasBegun = Facts.HasBegun || obstacle is not null,
             Obstacle = obstacle,
-            NeedsUpgrade = Facts.ReplacesProgram && ProgramFolder.IsOlder(Facts.InstalledVersion),
+            NeedsUpgrade = Facts.ReplacesProgram && ProgramFolder.Compare(Facts.InstalledVersion, _offeredVersion) < 0,
             WasRepaired = _wasRepaired,
+            ProgramChange = Facts is { ReplacesProgram: true, HasProgram: true } ? Facts.ProgramChange : "",
             Changes = [.. Changes()],
             HasOldCertificates = MemberFiles.CertificateNamesOf(name).Any(file =>
                 !Facts.HasFile($"{Installation.CertificatesDirectory}/{file}", files.DigestOf($"certs/{file}"))),
@@ -76,8 +83,10 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, s
         {
             await UploadAsync(file, $"{Installation.NextProgram}/{Path.GetFileName(file)}").ConfigureAwait(false);
         }
-        await shell.RunAsync([["chmod", "+x", $"{Installation.NextProgram}/synod"], .. Installation.ProgramTrial])
+        var printed = await shell
+            .RunAsync([["chmod", "+x", $"{Installation.NextProgram}/synod"], .. Installation.ProgramTrial])
             .ConfigureAwait(false);
+        _offeredVersion ??= printed.Split('\n')[^1];
         _hasNextProgram = true;
     }
 
@@ -162,7 +171,7 @@ internal sealed class MemberMachine(RemoteShell shell, ProgramFolder? program, s
     {
         if (Facts.ReplacesProgram)
         {
-            yield return "the program";
+            yield return Facts.ProgramChange;
         }
         foreach (var setting in Facts.ChangedSettings(Facts.InstalledSettings))
         {
