@@ -374,11 +374,16 @@ def by_hand(operator: Operator) -> None:
     operator.deploy(says="n1: drain, and restart for settings that were installed earlier")
     operator.machines += operator.network.boot(4)
     operator.run("member", "add", "n4", f"https://{operator.machines[3].host}:2380")
+    operator.run("check", code=1, says="Remedy: Run synod setup deploy --profile")
     operator.deploy(says="n4: install and start")
     operator.run("member", "remove", "n3")
     operator.deploy(says="n3: disable")
     old = operator.machines.pop(2)
     assert (old.service("UnitFileState"), old.service("ActiveState")) == ("disabled", "inactive")
+    operator.machines += operator.network.boot(5)
+    operator.run("member", "replace", "n4", "n5", f"https://{operator.machines[3].host}:2380", says="removes n4 when")
+    operator.deploy(says="(?s)n5: install and start.*n4: disable")
+    operator.machines.pop(2)
     writer.finish(operator.machines)
 
 

@@ -1,6 +1,7 @@
 using Synod.Client.Etcd;
 using Synod.Node.Checkup;
 using Synod.Server.CommandLine;
+using Synod.Server.Setup;
 
 namespace Synod.Server.Actions;
 
@@ -12,6 +13,8 @@ internal sealed class CheckList(
 
     /// <summary>What the command has found on its own machine.</summary>
     public IReadOnlyList<Finding> Local { get; init; } = [];
+
+    public ClusterFolder? Folder { get; init; }
 
     /// <param name="json">Whether each finding is a line of JSON.</param>
     /// <param name="ignored">The checks whose findings are left out.</param>
@@ -41,6 +44,7 @@ internal sealed class CheckList(
             error.WriteLine($"synod: --ignore: there is no check {name}{hint}");
         }
         var findings = all.Union(Local).Where(finding => !ignored.Contains(finding.Check))
+            .Select(finding => finding with { Remedy = FolderHints.Reword(finding.Remedy, Folder) })
             .GroupBy(static finding => finding.Check).SelectMany(static same => same).ToList();
         foreach (var line in json ? findings.Select(Json) : Lines(findings))
         {

@@ -5,6 +5,7 @@ using Synod.Client.Etcd;
 using Synod.Node.Checkup;
 using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
+using Synod.Server.Setup;
 using Synod.Server.Trust;
 
 namespace Synod.Server.Actions;
@@ -21,6 +22,9 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
 {
     /// <summary>The certificates and the login.</summary>
     public ClientCredentials Credentials { get; init; } = ClientCredentials.None;
+
+    /// <summary>Finds the operator's folder, if the command has its profile.</summary>
+    public Func<ClusterFolder?> FindFolder { get; init; } = static () => null;
 
     public TrustCall Trust => new(endpoints, timeout, Credentials, Check);
 
@@ -182,7 +186,8 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
 
     /// <summary>Prints the status of all members. Fails if a member or an endpoint does not answer.</summary>
     public Task<int> StatusAsync(bool json, CancellationToken cancellation) =>
-        new StatusTable(endpoints, timeout, Credentials, output, error).PrintAsync(json, cancellation);
+        new StatusTable(endpoints, timeout, Credentials, output, error) { Folder = FindFolder() }
+            .PrintAsync(json, cancellation);
 
     /// <summary>Prints what would hurt later. Fails if there is such a finding, or no member answers.</summary>
     public Task<int> CheckAsync(bool json, IReadOnlyCollection<string> ignored, CancellationToken cancellation) =>
@@ -194,8 +199,12 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     {
         try
         {
-            return await new CheckList(endpoints, timeout, Credentials, output, error) { Local = local }
-                .PrintAsync(json, ignored, cancellation).ConfigureAwait(false);
+            var list = new CheckList(endpoints, timeout, Credentials, output, error)
+            {
+                Local = local,
+                Folder = FindFolder(),
+            };
+            return await list.PrintAsync(json, ignored, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {

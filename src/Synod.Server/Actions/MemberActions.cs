@@ -165,6 +165,12 @@ internal sealed class MemberActions(
                 + "it with an empty data directory");
         }
         await AddAsync(name, peerUrl, staysLearner: false, waits: false).ConfigureAwait(false);
+        // Only a deployment starts the new member, and the operator cannot run it while this command waits.
+        if (Folders is not null && (await FindAsync(name).ConfigureAwait(false)).IsLearner)
+        {
+            Folders.Replacing(leaving.Name, name);
+            return;
+        }
         // The old member can be what keeps the new one from full strength. The removal waits for what it needs.
         await AwaitVoteAsync(name).ConfigureAwait(false);
         output.WriteLine($"{name} votes.");

@@ -6,6 +6,7 @@ using Synod.Hosting.Cluster;
 using Synod.Node.Strength;
 using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
+using Synod.Server.Setup;
 
 namespace Synod.Server.Actions;
 
@@ -25,6 +26,8 @@ internal sealed class StatusTable(
         ["ENDPOINT", "ID", "NAME", "VERSION", "API", "ROLE", "TERM", "INDEX", "DB SIZE", "STATE"];
 
     private readonly OneCluster _cluster = new();
+
+    public ClusterFolder? Folder { get; init; }
 
     public async Task<int> PrintAsync(bool json, CancellationToken cancellation)
     {
@@ -201,7 +204,7 @@ internal sealed class StatusTable(
         // Scripts read one member from each line of the output, so these lines go to the error stream.
         foreach (var note in NotesOn(rows))
         {
-            error.WriteLine(note);
+            error.WriteLine(FolderHints.Reword(note, Folder));
         }
     }
 

@@ -277,6 +277,7 @@ internal static class ClientCommands
                 parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error)
             {
                 Credentials = credentials.Read(parsed),
+                FindFolder = () => ClusterFolder.OfClient(parsed),
             };
             return action(parsed, actions, cancellation);
         });

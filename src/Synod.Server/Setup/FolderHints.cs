@@ -11,6 +11,10 @@ internal static class FolderHints
 {
     private const int SearchedFoldersMax = 256;
 
+    /// <summary>The remedy of a member, which does not know whether the operator has a folder.</summary>
+    private const string RemedyOfDown =
+        "Start or restart it, and check its log and the network. If it is lost, run synod member replace.";
+
     /// <summary>The profile is only suggested, because the working directory must not choose a cluster.</summary>
     public static string? ForgottenProfile(ParseResult parsed, string directory)
     {
@@ -35,6 +39,14 @@ internal static class FolderHints
             return null; // The command has reported its own failure, which needs no readable directory.
         }
     }
+
+    /// <summary>Puts the steps of <c>synod setup</c> into a text with a member's remedy.</summary>
+    public static string Reword(string text, ClusterFolder? folder) => folder is null ? text : text.Replace(
+        RemedyOfDown,
+        $"Run {folder.DeployCommand}, which starts it, also with an empty disk. If it runs, check its log and the "
+        + "network. If its machine is lost, first run synod setup update --add NEW=HOST --remove OLD "
+        + $"{folder.ProfileFlag}.",
+        StringComparison.Ordinal);
 
     public static string? OpenReplacement(ParseResult parsed) =>
         ClusterFolder.OfClient(parsed) is { } folder && new ReplacementFiles(folder.CertificatesDirectory).HasBegun

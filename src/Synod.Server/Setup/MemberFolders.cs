@@ -20,6 +20,18 @@ internal sealed class MemberFolders(ClusterFolder folder, TextWriter output)
             $"{name} is a member, with the folder {folder.FolderOfMember(name)}. Run: {folder.DeployCommand}");
     }
 
+    /// <summary>Leaves the rest of a replacement to the deployment.</summary>
+    public void Replacing(string old, string name)
+    {
+        var plan = folder.ReadPlan();
+        folder.Write(plan with
+        {
+            Adding = [.. plan.Adding.Union(plan.Members.Where(member => member.Name == name))],
+            Removing = [.. plan.Removing.Union([old])],
+        });
+        output.WriteLine($"The deployment removes {old} when {name} votes. Without one, repeat this command then.");
+    }
+
     public void Removed(IEnumerable<Member> members, string name)
     {
         folder.Write(PlanOf(members.Where(member => member.Name != name)));

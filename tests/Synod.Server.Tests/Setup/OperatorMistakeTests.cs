@@ -1,4 +1,7 @@
 using System.Net;
+using Synod.Engine.Membership;
+using Synod.Node.Strength;
+using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
 using Synod.Server.Setup;
 using Synod.Server.Trust;
@@ -167,6 +170,38 @@ public sealed class OperatorMistakeTests : CommandTest
         await SucceedAsync(New);
 
         Assert.Matches(@"synod setup deploy --profile \S+prod", await SucceedAsync($"{line} --profile ~/prod"));
+    }
+
+    [Fact]
+    public async Task The_remedy_for_a_silent_member_is_a_deployment_if_there_is_a_folder()
+    {
+        await SucceedAsync(New);
+        MemberEntry[] members = [new(new(1), 1, "n1", "https://127.0.0.1:2380", MemberRole.Voter)];
+        var remedy = Assert.Single(StrengthRules.Weaknesses(members, 0, ["keys"], static _ => null)).Remedy;
+
+        Assert.Matches("member replace", FolderHints.Reword(remedy, folder: null));
+        Assert.Matches(
+            @"^Run synod setup deploy --profile .*--remove OLD --profile \S+$",
+            FolderHints.Reword(remedy, new ClusterFolder(PathOf("prod"))));
+    }
+
+    [Fact]
+    public async Task A_replacement_by_hand_is_left_to_the_deployment()
+    {
+        await SucceedAsync("setup new ~/prod n1=127.0.0.1");
+        var folder = new ClusterFolder(PathOf("prod"));
+        var folders = new MemberFolders(folder, TextWriter.Null);
+        Member[] both =
+        [
+            new() { Name = "n1", PeerURLs = { "https://127.0.0.1:2380" } },
+            new() { Name = "n5", PeerURLs = { "https://127.0.0.5:2380" }, IsLearner = true },
+        ];
+
+        folders.Placed(both, "n5");
+        folders.Replacing("n1", "n5");
+
+        var plan = MemberChanges.Following(folder.ReadPlan(), both);
+        Assert.Equal(("n5", "n1"), (Assert.Single(plan.Adding).Name, Assert.Single(plan.Removing)));
     }
 
     private static byte[] Read(string file) => File.ReadAllBytes(file);
