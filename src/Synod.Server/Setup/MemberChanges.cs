@@ -13,33 +13,20 @@ internal static class MemberChanges
     /// <exception cref="UserErrorException">A name is unknown, or taken.</exception>
     public static ClusterPlan Wishing(ClusterPlan plan, IEnumerable<PlannedMember> added, IEnumerable<string> removed)
     {
-        foreach (var member in added)
+        List<string> names = [.. removed];
+        var next = Apply(plan, added, names);
+        // Without its new member, the rest of a replacement would shrink the cluster.
+        if (plan.Adding.Except(next.Adding).Any()
+            && SizeOf(next) < Math.Min(SizeOf(plan), plan.Members.Except(plan.Adding).Count())
+            && next.Members.FirstOrDefault(each => next.Removing.Except(names).Contains(each.Name)) is { } leaving)
         {
-            if (plan.Members.Union(plan.Adding).FirstOrDefault(each => Collide(each, member)) is { } other)
-            {
-                throw new UserErrorException(
-                    [$"{member} needs another name and address than {other}. A lost disk needs only a deployment"]);
-            }
-            plan = plan.Members.Contains(member)
-                ? plan with { Removing = [.. plan.Removing.Except([member.Name])] }
-                : plan with { Adding = [.. plan.Adding.Union([member])] };
+            throw new UserErrorException(
+            [
+                $"{leaving.Name} would leave without a replacement. To keep it, also write --add {leaving}. To shrink "
+                + $"the cluster, also write --remove {leaving.Name}",
+            ]);
         }
-        foreach (var name in removed)
-        {
-            var isMember = plan.Members.Any(each => each.Name == name);
-            if (!isMember && !plan.Adding.Any(each => each.Name == name))
-            {
-                throw new UserErrorException([$"--remove: the folder has no member {name}"]);
-            }
-            plan = plan with
-            {
-                Adding = [.. plan.Adding.Where(each => each.Name != name)],
-                Removing = isMember ? [.. plan.Removing.Union([name])] : plan.Removing,
-            };
-        }
-        return plan.Members.Union(plan.Adding).Any(each => !plan.Removing.Contains(each.Name))
-            ? plan
-            : throw new UserErrorException(["--remove: a cluster needs a member"]);
+        return next;
     }
 
     /// <summary>A member that another tool has added can lack a name or TLS. It gets no folder.</summary>
@@ -67,6 +54,38 @@ internal static class MemberChanges
             Removing = [.. plan.Removing.Where(names.Contains)],
             Retired = [.. plan.Retired.Union(plan.Members).Where(each => !names.Contains(each.Name))],
         };
+    }
+
+    private static int SizeOf(ClusterPlan plan) =>
+        plan.Members.Union(plan.Adding).Count(each => !plan.Removing.Contains(each.Name));
+
+    private static ClusterPlan Apply(ClusterPlan plan, IEnumerable<PlannedMember> added, List<string> removed)
+    {
+        foreach (var member in added)
+        {
+            if (plan.Members.Union(plan.Adding).FirstOrDefault(each => Collide(each, member)) is { } other)
+            {
+                throw new UserErrorException(
+                    [$"{member} needs another name and address than {other}. A lost disk needs only a deployment"]);
+            }
+            plan = plan.Members.Contains(member)
+                ? plan with { Removing = [.. plan.Removing.Except([member.Name])] }
+                : plan with { Adding = [.. plan.Adding.Union([member])] };
+        }
+        foreach (var name in removed)
+        {
+            var isMember = plan.Members.Any(each => each.Name == name);
+            if (!isMember && !plan.Adding.Any(each => each.Name == name))
+            {
+                throw new UserErrorException([$"--remove: the folder has no member {name}"]);
+            }
+            plan = plan with
+            {
+                Adding = [.. plan.Adding.Where(each => each.Name != name)],
+                Removing = isMember ? [.. plan.Removing.Union([name])] : plan.Removing,
+            };
+        }
+        return SizeOf(plan) > 0 ? plan : throw new UserErrorException(["--remove: a cluster needs a member"]);
     }
 
     private static bool Collide(PlannedMember one, PlannedMember other) =>

@@ -204,6 +204,22 @@ public sealed class OperatorMistakeTests : CommandTest
         Assert.Equal(("n5", "n1"), (Assert.Single(plan.Adding).Name, Assert.Single(plan.Removing)));
     }
 
+    [Theory]
+    [InlineData("--remove n1", 2)]
+    [InlineData("--add n1=127.0.0.1", 3)]
+    [InlineData("--add n5=192.0.2.5", 3)]
+    public async Task Half_a_replacement_is_not_taken_back_alone(string words, int size)
+    {
+        await SucceedAsync(New);
+        await SucceedAsync("setup update --profile ~/prod --add n4=192.0.2.4 --remove n1");
+
+        await FailAsync("setup update --profile ~/prod --remove n4", "n1 would leave without a replacement");
+        await SucceedAsync($"setup update --profile ~/prod --remove n4 {words}");
+
+        var plan = new ClusterFolder(PathOf("prod")).ReadPlan();
+        Assert.Equal(size, plan.Members.Count + plan.Adding.Count - plan.Removing.Count);
+    }
+
     private static byte[] Read(string file) => File.ReadAllBytes(file);
 
     private Installation Of(string name, string cluster = "prod")
