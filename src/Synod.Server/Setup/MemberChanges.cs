@@ -29,7 +29,7 @@ internal static class MemberChanges
         return next;
     }
 
-    /// <summary>A member that another tool has added can lack a name or TLS. It gets no folder.</summary>
+    /// <summary>A member that another tool has added can lack a name or TLS. It gets no new folder.</summary>
     public static ClusterPlan Following(ClusterPlan plan, IEnumerable<Member> cluster)
     {
         List<PlannedMember> members = [];
@@ -39,6 +39,11 @@ internal static class MemberChanges
             if (ClusterFolder.IsName(member.Name) && member.PeerURLs[0].StartsWith("https:", StringComparison.Ordinal))
             {
                 members.Add(PlannedMember.Parse($"{member.Name}={member.PeerURLs[0]}"));
+            }
+            else
+            {
+                // It is still a member, so a deployment must not disable it, or revoke its key.
+                members.AddRange(plan.Members.Where(each => each.Name == member.Name));
             }
             if (member.IsLearner)
             {

@@ -202,6 +202,17 @@ public sealed class DeploymentRuleTests
         Assert.Matches("synod setup stop", InstallationRules.Refusal(s_machine with { IsStopped = true }));
     }
 
+    [Fact]
+    public void A_member_whose_peer_url_has_lost_its_tls_is_not_retired()
+    {
+        var plan = ClusterPlan.Empty with { Members = [PlannedMember.Parse("n1=127.0.0.1")] };
+
+        var next = MemberChanges.Following(plan, [new() { Name = "n1", PeerURLs = { "http://127.0.0.1:2380" } }]);
+
+        Assert.Equal(plan.Members, next.Members);
+        Assert.Empty(next.Retired);
+    }
+
     private static HashSet<StepKind> RunWorlds(Func<DeploymentState, DeploymentState> distort)
     {
         HashSet<StepKind> taken = [];
