@@ -213,6 +213,15 @@ public sealed class DeploymentRuleTests
         Assert.Empty(next.Retired);
     }
 
+    [Fact]
+    public void An_addition_waits_in_the_plan_while_a_namesake_leaves()
+    {
+        var state = Running("n1", "n2", "n3") with { Adding = [new("n4")] };
+
+        Assert.Equal(StepKind.Add, KindsOf(state)[0]);
+        Assert.Equal(StepKind.Wait, KindsOf(state with { Cluster = state.Cluster! with { Leaving = ["n4"] } })[0]);
+    }
+
     private static HashSet<StepKind> RunWorlds(Func<DeploymentState, DeploymentState> distort)
     {
         HashSet<StepKind> taken = [];

@@ -14,6 +14,7 @@ internal sealed class Deployment(
     private const int StepsMax = 1000;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan AdditionWaitMax = TimeSpan.FromSeconds(10);
 
     private readonly DeploymentSurvey _survey = new(folder, remotes, options, cancellation);
     private string? _lastLine;
@@ -156,7 +157,7 @@ internal sealed class Deployment(
                 await machine.RepairAsync().ConfigureAwait(false);
                 return null;
             case StepKind.Add:
-                return await TryAsync(_survey.Cluster.AddAsync(member)).ConfigureAwait(false);
+                return await AddAsync(member).ConfigureAwait(false);
             default:
                 return await RestartAsync(step, machine).ConfigureAwait(false);
         }
@@ -198,6 +199,18 @@ internal sealed class Deployment(
         {
             return e.Message;
         }
+    }
+
+    /// <summary>The call waits for the previous change of members, however long that takes.</summary>
+    private async Task<string?> AddAsync(PlannedMember member)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(AdditionWaitMax);
+        var refusal = await TryAsync(_survey.AccessWith(limit.Token).AddAsync(member)).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        return refusal is not null && limit.IsCancellationRequested
+            ? $"the cluster has not taken {member.Name} yet; its previous change of members can be incomplete"
+            : refusal;
     }
 
     private async Task RemoveAsync(string name)

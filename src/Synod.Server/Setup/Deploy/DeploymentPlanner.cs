@@ -120,6 +120,8 @@ internal static class DeploymentPlanner
             yield return member switch
             {
                 _ when IsMember(state, member.Name) => Wait($"{member.Name} has no vote yet"),
+                _ when state.Cluster?.Leaving.Contains(member.Name) == true =>
+                    Wait($"an earlier member named {member.Name} is still leaving"),
                 { Unreachable: not null } => Stop(Unreachable(state, member)),
                 { HasData: true } =>
                     Stop($"the machine of {member.Name} has the data of an earlier member; move it away"),
