@@ -70,7 +70,7 @@ internal sealed class AuthorityReplacement(string directory, MemberTrust[] membe
     };
 
     /// <summary>Says what the operator must do before repeating a command.</summary>
-    public void Explain(ReplacementStep step, string[] names, string command)
+    public void Explain(ReplacementStep step, string[] names, string command, bool areClientsReady)
     {
         var folder = ClusterFolder.Around(directory);
         output.WriteLine(TitleOf(step));
@@ -86,14 +86,25 @@ internal sealed class AuthorityReplacement(string directory, MemberTrust[] membe
             {
                 output.WriteLine("keytool reads only the new authority from it, so keep the old one in such a store.");
             }
-            output.WriteLine(
-                "The next step shuts out those without it. When all have their files, add --clients-ready.");
+            output.WriteLine(areClientsReady
+                ? RefusalOf(names)
+                : "The next step shuts out those without it. When all have their files, add --clients-ready.");
         }
         foreach (var member in members.Where(static member => member.Report!.Problem.Length > 0))
         {
             output.WriteLine($"{member.Name} does not take its new files: {member.Report!.Problem}");
         }
         output.WriteLine($"Then run {command}.");
+    }
+
+    private string RefusalOf(string[] names)
+    {
+        var connected = members.SelectMany(static member => member.Report!.Clients)
+            .Where(client => client.Issuer == Rules.Old).Select(static client => client.Name).Intersect(names).ToList();
+        var reason = connected.Count > 0
+            ? $"these clients are still connected with an old certificate: {string.Join(", ", connected)}"
+            : $"these clients have got new certificates only now: {string.Join(", ", names)}";
+        return $"--clients-ready is refused, because {reason}. Restart them with their new files, and add it again.";
     }
 
     private void Finish()

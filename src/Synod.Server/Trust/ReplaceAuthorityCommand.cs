@@ -54,7 +54,7 @@ internal static class ReplaceAuthorityCommand
             }
             var next = ClusterFolder.Around(certificates)?.DeployCommand
                 ?? "synod certs replace-authority again. A member loads new files within a second";
-            UserFiles.Use(() => replacement.Explain(step, names, next));
+            UserFiles.Use(() => replacement.Explain(step, names, next, parsed.GetValue(ready)));
             return StepIsOpen;
         });
         return command;

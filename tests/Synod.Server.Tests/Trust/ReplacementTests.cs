@@ -38,7 +38,8 @@ public sealed class ReplacementTests
         Assert.False(await cluster.ServesAsync(1, "carol", "old"));
         Assert.Matches("^0 .* 3 certificates", await cluster.CertsAsync("revoke")); // The file still has alice.
 
-        await ExpectAsync(@"^4 Step 3.*\s+bob: ", " --clients-ready"); // Too early, so it does not count.
+        // Too early, so it does not count.
+        await ExpectAsync(@"^4 Step 3[\s\S]*refused.*connected with an old certificate: bob\.", " --clients-ready");
         bob.Close();
         await ExpectAsync(@"^4 Step 3.*\s+The members");
         await ExpectAsync("^4 Step 4", " --clients-ready");

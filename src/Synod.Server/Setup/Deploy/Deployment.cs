@@ -250,7 +250,7 @@ internal sealed class Deployment(
             var position = $"{step} {string.Join(' ', names)}";
             if (position == last && DeploymentPlanner.Plan(state) is [])
             {
-                replacement.Explain(step, names, folder.DeployCommand);
+                replacement.Explain(step, names, folder.DeployCommand, options.AreClientsReady);
                 return options.AreClientsReady ? ExitCode.Failed : ExitCode.Ok;
             }
             if (step != ReplacementStep.RenewUsers)
