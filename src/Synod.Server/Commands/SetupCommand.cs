@@ -111,10 +111,12 @@ internal sealed class SetupCommand
         {
             var folder = FolderOf(parsed);
             using var turn = await folder.LockAsync().ConfigureAwait(false);
-            var plan = MemberChanges.Wishing(
-                WithChoices(folder.ReadPlan(), parsed),
-                (parsed.GetValue(add) ?? []).SelectMany(ClusterPlan.Split).Select(PlannedMember.Parse),
-                (parsed.GetValue(remove) ?? []).SelectMany(ClusterPlan.Split));
+            var chosen = WithChoices(folder.ReadPlan(), parsed);
+            var added = (parsed.GetValue(add) ?? []).SelectMany(ClusterPlan.Split).Select(PlannedMember.Parse).ToList();
+            var removed = (parsed.GetValue(remove) ?? []).SelectMany(ClusterPlan.Split).ToList();
+            var plan = folder.Founding is null
+                ? MemberChanges.Wishing(chosen, added, removed)
+                : MemberChanges.BeforeFounding(chosen, added, removed);
             var users = parsed.GetValue(renews) ? folder.RenewAll(plan) : [];
             folder.Write(plan);
             var output = parsed.InvocationConfiguration.Output;

@@ -14,7 +14,11 @@ internal static class MemberChanges
     public static ClusterPlan Wishing(ClusterPlan plan, IEnumerable<PlannedMember> added, IEnumerable<string> removed)
     {
         List<string> names = [.. removed];
-        var next = Apply(plan, added, names);
+        // A new member that the cluster does not have yet can get another host.
+        var cancelled = plan.Adding.Except(plan.Members).Where(each => names.Contains(each.Name)).ToList();
+        var next = Apply(
+            plan with { Adding = [.. plan.Adding.Except(cancelled)] }, added,
+            [.. names.Except(cancelled.Select(static each => each.Name))]);
         // Without its new member, the rest of a replacement would shrink the cluster.
         if (plan.Adding.Except(next.Adding).Any()
             && SizeOf(next) < Math.Min(SizeOf(plan), plan.Members.Except(plan.Adding).Count())
@@ -27,6 +31,16 @@ internal static class MemberChanges
             ]);
         }
         return next;
+    }
+
+    /// <summary>Before the founding, a founder that is removed and added again only gets another host.</summary>
+    public static ClusterPlan BeforeFounding(ClusterPlan plan, List<PlannedMember> added, List<string> removed)
+    {
+        var moved = added.FindAll(
+            member => removed.Contains(member.Name) && plan.Members.Any(each => each.Name == member.Name));
+        return Wishing(
+            plan with { Members = [.. plan.Members.Select(old => moved.Find(each => each.Name == old.Name) ?? old)] },
+            added, removed.Except(moved.Select(static each => each.Name)));
     }
 
     /// <summary>A member that another tool has added can lack a name or TLS. It gets no new folder.</summary>

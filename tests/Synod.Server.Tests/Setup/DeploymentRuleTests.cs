@@ -188,6 +188,8 @@ public sealed class DeploymentRuleTests
         Assert.Matches("another --restore", MachineRules.OfOrigin([prepared], founds: true, FoundingKind.Init, new()));
         Assert.Matches(
             "cut short", MachineRules.OfOrigin([prepared with { FoundedFrom = null }], founds: true, null, monday));
+        var moved = prepared with { InstalledSettings = new Dictionary<string, string> { ["initial-cluster"] = "n9" } };
+        Assert.Matches("other founders", MachineRules.OfOrigin([moved], founds: true, null, monday));
     }
 
     [Fact]

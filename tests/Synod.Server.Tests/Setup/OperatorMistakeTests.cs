@@ -220,6 +220,23 @@ public sealed class OperatorMistakeTests : CommandTest
         Assert.Equal(size, plan.Members.Count + plan.Adding.Count - plan.Removing.Count);
     }
 
+    [Fact]
+    public async Task A_mistyped_host_is_corrected_until_the_cluster_has_it()
+    {
+        await SucceedAsync(New);
+        var folder = new ClusterFolder(PathOf("prod"));
+
+        await SucceedAsync("setup update --profile ~/prod --remove n3 --add n3=192.0.2.3");
+        Assert.True(folder.ReadPlan() is { Members: [_, _, { Host: "192.0.2.3" }], Adding: [], Removing: [] });
+        Assert.Contains("192.0.2.3", new IssuedNames(folder.CertificatesDirectory).HostsOf("n3"));
+
+        folder.EndFounding();
+        await FailAsync("setup update --profile ~/prod --remove n3 --add n3=192.0.2.33", "another name");
+        await SucceedAsync("setup update --profile ~/prod --remove n1 --add n4=192.0.2.44");
+        await SucceedAsync("setup update --profile ~/prod --remove n4 --add n4=192.0.2.4");
+        Assert.True(folder.ReadPlan() is { Adding: [{ Host: "192.0.2.4" }], Removing: ["n1"] });
+    }
+
     private static byte[] Read(string file) => File.ReadAllBytes(file);
 
     private Installation Of(string name, string cluster = "prod")

@@ -55,6 +55,11 @@ internal static class MachineRules
         {
             { FoundedFrom: null } => $"the founding of {each.Settings[ServeSettings.Name]} was cut short. Empty its "
                 + each.Settings[ServeSettings.DataDirectory],
+            // Its data directory has the earlier list, so it would not find the other founders.
+            _ when each.InstalledSettings.GetValueOrDefault(ServeSettings.InitialCluster)
+                != each.Settings.GetValueOrDefault(ServeSettings.InitialCluster) =>
+                $"{each.Settings[ServeSettings.Name]} was prepared with other founders. Empty its "
+                + $"{each.Settings[ServeSettings.DataDirectory]}, and delete its {each.FoundedFile}",
             _ when each.PreparedFrom != options.Origin =>
                 $"{each.Settings[ServeSettings.Name]} was prepared with another --restore; repeat that command",
             _ => null,
