@@ -196,7 +196,7 @@ def first_days(operator: Operator) -> None:
     assert not set(operator.starts()) & set(before)
     assert operator.machines[0].shell("stat -c %U '/var/backups/$(id);x'") == "synod"
     operator.require_one_at_a_time()
-    operator.deploy(says="No machine differs")
+    operator.deploy(says="(?s)Connecting to .*No machine differs")
     operator.run("setup", "update", "--profile", old_copy, "--set", "log-level=warn")
     operator.deploy("--profile", old_copy, code=1, says="newer copy")
     writer.finish(operator.machines)

@@ -67,7 +67,7 @@ internal static class DeployCommand
             options.Program?.Files(); // It refuses a folder without a program, before any machine is locked.
             var output = parsed.InvocationConfiguration.Output;
             return new Deployment(folder, remotes, options, output, cancellation).RunAsync();
-        }));
+        }, cancellation));
         return command;
     }
 
@@ -79,13 +79,13 @@ internal static class DeployCommand
         {
             folder, host,
         };
-        command.SetAction((parsed, _) => WithMachinesAsync(parsed, async remotes =>
+        command.SetAction((parsed, cancellation) => WithMachinesAsync(parsed, async remotes =>
         {
             var path = UserPath.Resolve(parsed.GetRequiredValue(folder));
             await new FolderRecovery(path, remotes, parsed.InvocationConfiguration.Output)
                 .RunAsync(parsed.GetRequiredValue(host)).ConfigureAwait(false);
             return ExitCode.Ok;
-        }));
+        }, cancellation));
         return command;
     }
 
@@ -97,9 +97,9 @@ internal static class DeployCommand
         {
             folder,
         };
-        command.SetAction((parsed, _) => WithMachinesAsync(parsed, remotes => StopAsync(
+        command.SetAction((parsed, cancellation) => WithMachinesAsync(parsed, remotes => StopAsync(
             new ClusterFolder(UserPath.Resolve(parsed.GetRequiredValue(folder))), remotes,
-            parsed.InvocationConfiguration)));
+            parsed.InvocationConfiguration), cancellation));
         return command;
     }
 
@@ -147,20 +147,14 @@ internal static class DeployCommand
         return doubts.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 
-    private static async Task<int> WithMachinesAsync(ParseResult parsed, Func<RemoteMachines, Task<int>> work)
+    private static async Task<int> WithMachinesAsync(
+        ParseResult parsed, Func<RemoteMachines, Task<int>> work, CancellationToken cancellation)
     {
-        var remotes = new RemoteMachines();
+        var error = parsed.InvocationConfiguration.Error;
+        var remotes = new RemoteMachines(error, cancellation);
         await using (remotes.ConfigureAwait(false))
         {
-            try
-            {
-                return await work(remotes).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                parsed.InvocationConfiguration.Error.WriteLine("synod: interrupted; repeat this command to go on");
-                return ExitCode.Failed;
-            }
+            return await Interruption.ReportAsync(() => work(remotes), error, cancellation).ConfigureAwait(false);
         }
     }
 }

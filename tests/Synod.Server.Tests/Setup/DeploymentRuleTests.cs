@@ -224,6 +224,19 @@ public sealed class DeploymentRuleTests
         Assert.Equal(StepKind.Wait, KindsOf(state with { Cluster = state.Cluster! with { Leaving = ["n4"] } })[0]);
     }
 
+    [Fact]
+    public async Task An_ssh_that_ends_with_the_command_is_reported_as_an_interruption()
+    {
+        using var error = new StringWriter();
+
+        Assert.Equal(1, await Interruption.ReportAsync(FailAsync, error, new CancellationToken(canceled: true)));
+        Assert.Matches("interrupted; repeat", error.ToString());
+        await Assert.ThrowsAsync<RemoteException>(
+            () => Interruption.ReportAsync(FailAsync, error, CancellationToken.None));
+
+        static Task<int> FailAsync() => throw new RemoteException("n1", "exit code 255", isUnreachable: true);
+    }
+
     private static HashSet<StepKind> RunWorlds(Func<DeploymentState, DeploymentState> distort)
     {
         HashSet<StepKind> taken = [];

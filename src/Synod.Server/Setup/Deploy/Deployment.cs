@@ -85,6 +85,7 @@ internal sealed class Deployment(
             }
             else if (sinceStep.Elapsed < options.WaitMax)
             {
+                cancellation.ThrowIfCancellationRequested();
                 Report($"  waiting, because {obstacle}");
                 await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
             }

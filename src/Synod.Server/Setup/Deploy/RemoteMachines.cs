@@ -1,7 +1,9 @@
 namespace Synod.Server.Setup.Deploy;
 
 /// <summary>The shells of one command, one for each host.</summary>
-internal sealed class RemoteMachines : IAsyncDisposable
+/// <param name="progress">Names each host, because one that is off takes ten seconds.</param>
+/// <param name="cancellation">Ends the command.</param>
+internal sealed class RemoteMachines(TextWriter progress, CancellationToken cancellation) : IAsyncDisposable
 {
     private readonly Dictionary<string, RemoteShell> _shells = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _failures = new(StringComparer.Ordinal);
@@ -15,6 +17,7 @@ internal sealed class RemoteMachines : IAsyncDisposable
     {
         foreach (var host in hosts.Except([.. _shells.Keys, .. _failures.Keys]).Order(StringComparer.Ordinal))
         {
+            progress.WriteLine($"Connecting to {host} ...");
             try
             {
                 _shells[host] = await RemoteShell.OpenAsync(host).ConfigureAwait(false);
@@ -22,6 +25,8 @@ internal sealed class RemoteMachines : IAsyncDisposable
             catch (RemoteException e) when (e.IsUnreachable)
             {
                 _failures[host] = e.Message;
+                cancellation.ThrowIfCancellationRequested();
+                progress.WriteLine($"{host} cannot be reached. Looking at the others ...");
             }
         }
     }
