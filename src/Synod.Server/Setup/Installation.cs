@@ -129,8 +129,8 @@ internal sealed record Installation(string Folder, IReadOnlyDictionary<string, s
     public string Outcome => this switch
     {
         { Founding: ["restore", ..] } => "The member is restored, and starts. It can wait for the others, so restore "
-            + "all from the same file. Then run synod status. Users, passwords, permissions and S3 access keys are "
-            + "those of the file, so revoke again what you have revoked since.",
+            + "all from the same file. Then run synod status. Users, passwords and permissions are those of the "
+            + "file, so revoke again what you have revoked since. S3 clients need new access keys.",
         { IsRunning: false } or { Present: null } =>
             "The member is started. journalctl -u synod shows what it waits for.",
         _ when !ChangedSettings(Present).Any() => "The member loads new certificates by itself.",

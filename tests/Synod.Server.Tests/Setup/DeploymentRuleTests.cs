@@ -237,6 +237,15 @@ public sealed class DeploymentRuleTests
         static Task<int> FailAsync() => throw new RemoteException("n1", "exit code 255", isUnreachable: true);
     }
 
+    [Fact]
+    public void A_restore_names_its_backup_and_the_new_keys()
+    {
+        var state = new DeploymentState([new("n1")]) { MayFound = true, Backup = "monday.backup" };
+
+        Assert.Equal("n1: install, and restore the backup monday.backup", $"{DeploymentPlanner.Plan(state)[0]}");
+        Assert.Matches("need new access keys", (s_machine with { Founding = ["restore", "file"] }).Outcome);
+    }
+
     private static HashSet<StepKind> RunWorlds(Func<DeploymentState, DeploymentState> distort)
     {
         HashSet<StepKind> taken = [];

@@ -83,7 +83,9 @@ internal static class DeploymentPlanner
     /// <summary>No founder starts before all are prepared. Otherwise the rest would look like lost disks.</summary>
     private static IEnumerable<DeploymentStep> Founding(DeploymentState state) => !Founds(state) ? [] :
     [
-        .. from member in state.Members where !member.HasData select new DeploymentStep(StepKind.Prepare, member.Name),
+        .. from member in state.Members
+           where !member.HasData
+           select new DeploymentStep(StepKind.Prepare, member.Name, state.Backup),
         new(StepKind.Found),
     ];
 

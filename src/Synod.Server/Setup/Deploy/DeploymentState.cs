@@ -62,6 +62,9 @@ internal sealed record DeploymentState(IReadOnlyList<MachineState> Members)
     /// <summary>Whether the folder has never seen its cluster.</summary>
     public bool MayFound { get; init; }
 
+    /// <summary>The file of a restore; otherwise empty.</summary>
+    public string Backup { get; init; } = "";
+
     /// <summary>The new members that have no vote yet.</summary>
     public IReadOnlyList<MachineState> Adding { get; init; } = [];
 

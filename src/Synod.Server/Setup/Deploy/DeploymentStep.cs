@@ -39,6 +39,7 @@ internal sealed record DeploymentStep(StepKind Kind, string Member = "", string 
 
     private string Text => Kind switch
     {
+        StepKind.Prepare when Detail.Length > 0 => $"{Member}: install, and restore the backup {Detail}",
         StepKind.Prepare => $"{Member}: install as a founder",
         StepKind.Found => "found the cluster",
         StepKind.Start when Detail.Length > 0 => $"{Member}: install and start, and change {Detail}",

@@ -90,6 +90,7 @@ internal sealed class DeploymentSurvey(
         return new DeploymentState([.. Plan.Members.Select(member => states[member])])
         {
             MayFound = folder.Founding is not null,
+            Backup = options.Backup ?? "",
             Adding = [.. Plan.Adding.Select(member => states[member])],
             Removing = Plan.Removing,
             Retired = [.. Plan.Retired.Select(member => states[member] with { IsRunning = RunsOwnService(member) })],
