@@ -317,6 +317,7 @@ def authority(operator: Operator) -> None:
     before = operator.starts()
     operator.run("certs", "replace-authority", "--begin", code=4)
     operator.deploy(says="Step 3 of 4: the clients")
+    operator.run("check", code=1, says="authority_open")
     writer.verify(operator.machines, [])
     writer.take(operator.folder, reads_one_authority=True)
     writer.verify(operator.machines, [])

@@ -195,15 +195,15 @@ internal static class ClientCommands
             command,
             async (parsed, actions, cancellation) =>
             {
-                if (FolderHints.OpenReplacement(parsed) is { } hint)
-                {
-                    parsed.InvocationConfiguration.Error.WriteLine($"synod: {hint}");
-                }
                 var ignored = string.Join(',', parsed.GetValue(ignore) ?? [])
                     .Split(',', StringSplitOptions.TrimEntries);
                 var local = ClusterFolder.OfClient(parsed) is { } folder
                     ? IssuedCertificates.Check(folder.CertificatesDirectory, DateTimeOffset.UtcNow)
                     : [];
+                if (FolderHints.OpenReplacement(parsed) is { } finding)
+                {
+                    local.Add(finding);
+                }
                 return await actions.CheckAsync(parsed.GetValue(json), ignored, local, cancellation)
                     .ConfigureAwait(false);
             },

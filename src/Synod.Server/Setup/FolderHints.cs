@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Synod.Node.Checkup;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
 using Synod.Server.Trust;
@@ -48,8 +49,10 @@ internal static class FolderHints
         + $"{folder.ProfileFlag}.",
         StringComparison.Ordinal);
 
-    public static string? OpenReplacement(ParseResult parsed) =>
+    public static Finding? OpenReplacement(ParseResult parsed) =>
         ClusterFolder.OfClient(parsed) is { } folder && new ReplacementFiles(folder.CertificatesDirectory).HasBegun
-            ? $"the replacement of the authority is unfinished; {folder.DeployCommand} goes on"
+            ? new Finding(
+                "authority_open", "", "the replacement of the authority is unfinished",
+                $"Run {folder.DeployCommand}, which goes on, or names what the clients need.")
             : null;
 }

@@ -144,7 +144,7 @@ public sealed class OperatorMistakeTests : CommandTest
         var check = root.Parse(["check", "--profile", PathOf("prod")]);
         Assert.Null(FolderHints.OpenReplacement(check));
         new ReplacementFiles(PathOf("prod/certs")).Begin(TimeSpan.FromDays(1));
-        Assert.NotNull(FolderHints.OpenReplacement(check));
+        Assert.Equal("authority_open", FolderHints.OpenReplacement(check)?.Check);
     }
 
     [Fact]
