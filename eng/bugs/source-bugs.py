@@ -227,8 +227,8 @@ REGISTER_BUGS = [
         (REGISTERS + "Messages/PacketReader.cs", "if (header.Configuration != context.Configuration.Number",
          "if ((header.Configuration != context.Configuration.Number && !BUG)")]),
     ("rescan without a write", "after a change of members, a value that two members hold is not written again", [
-        (REGISTERS + "Membership/RescanWalk.cs", "if (!IsWritten(newest.Accepted, holders))",
-         "if (!IsWritten(newest.Accepted, holders) && !(holders.Count > 1 && BUG))"),
+        (REGISTERS + "Membership/RescanWalk.cs", "if (!IsWritten(newest.Accepted, WithOwnVote(holders, newest)))",
+         "if (!IsWritten(newest.Accepted, WithOwnVote(holders, newest)) && !(holders.Count > 1 && BUG))"),
         (REGISTERS + "Moves/MovedRegister.cs", "Value: { } found }", "Value: { } found } && !(Holders.Count > 1 && BUG)"),
         (REGISTERS + "Membership/RescanWalk.cs", "=> !register.IsChosen &&",
          "=> !register.IsChosen && !(register.Holders.Count > 1 && BUG) &&")]),
