@@ -73,7 +73,7 @@ internal sealed class CommandBatch(IRegisterNode node, ByteBudget answers, bool 
     public bool IsShort => _running.IsShort;
 
     /// <summary>Whether a short answer about a collection would spare the connection a change of threads.</summary>
-    public bool WantsQuickAnswer => _wasAnswerQuick && _running.EndsInline;
+    public bool WantsQuickAnswer => _wasAnswerQuick && _running.IsShort;
 
     private ChangeWindow ReusedWindow => field ??= new(() => RequestEnded());
 

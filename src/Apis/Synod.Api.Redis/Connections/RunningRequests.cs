@@ -17,9 +17,6 @@ internal sealed class RunningRequests : IValueTaskSource
     /// <summary>Whether the ended requests have only a few short answers.</summary>
     public bool IsShort { get; set; }
 
-    /// <summary>Whether the connection probably continues on the thread that ends the last request.</summary>
-    public bool EndsInline => _mayEndInline && IsShort;
-
     /// <summary>Begins the next start. All requests of the last one have ended.</summary>
     public void Reset()
     {
@@ -40,7 +37,7 @@ internal sealed class RunningRequests : IValueTaskSource
         }
         if (Interlocked.Decrement(ref _count) == 0)
         {
-            _core.RunContinuationsAsynchronously = !EndsInline;
+            _core.RunContinuationsAsynchronously = !(_mayEndInline && IsShort);
             _core.SetResult(true);
         }
     }

@@ -59,6 +59,16 @@ public sealed class InlineTests : IAsyncLifetime, IRegisterNode
         Assert.True(RunsOnPool("SCAN", "0"));
     }
 
+    [Fact]
+    public void A_connection_that_reads_only_collections_leaves_the_thread_pool()
+    {
+        RunsOnPool("HSET", "hash", "field", "value");
+        for (var tries = 0; RunsOnPool("HGET", "hash", "field") || tries < 2; tries++)
+        {
+            Assert.True(tries < 10_000, "reads of a collection always use the thread pool");
+        }
+    }
+
     [Theory]
     [InlineData("SET", 10, true)]
     [InlineData("SET", 3000, false)]
