@@ -66,7 +66,7 @@ internal static class MachineRules
         }).OfType<string>().FirstOrDefault();
     }
 
-    /// <summary>No new format begins while a member runs the older version, or before all have started anew.</summary>
+    /// <summary>No new format begins while a member runs the older version, or before all have restarted.</summary>
     private static bool HasWayBack(List<Installation> members, string? version) =>
         members.Exists(each => each.IsRunning && ProgramFolder.Compare(each.InstalledVersion, version) <= 0)
         || members.TrueForAll(static each => each.DataFormat < DirectoryText.GateFormat);
