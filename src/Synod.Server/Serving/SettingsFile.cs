@@ -80,6 +80,11 @@ internal static partial class SettingsFile
             // The library's scanner fails in this way, and names no line.
             throw new FormatException("is not valid YAML; look for a [ or { that is not closed", e);
         }
+        catch (ArgumentException e)
+        {
+            // Its parser fails in this way.
+            throw new FormatException("is not valid YAML; look for a stray bracket, or a ! that needs quotes", e);
+        }
         warning = yaml.Documents.Skip(1).Select(static document => document.RootNode).OfType<YamlMappingNode>()
             .Select(static ignored => $"has settings after a second ---, which are ignored (line {ignored.Start.Line})")
             .FirstOrDefault();
