@@ -20,9 +20,15 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
     private const int CommandsMax = 32;
     private const int BytesMax = Transaction.BytesMax / 64;
 
+    /// <summary>
+    /// A busy queue keeps so many keys of its earlier calls. Otherwise the calls on a few hot keys would form several
+    /// queues, which wait for each other's locks.
+    /// </summary>
+    private const int KeptKeysMax = 64;
+
     private readonly Lock _gate = new();
 
-    /// <summary>By the keys of the running and the waiting calls. A key leads to the first queue that had it.</summary>
+    /// <summary>By the keys of their recent calls. A key leads to the first queue that had it.</summary>
     private readonly Dictionary<ReadOnlyMemory<byte>, ExecQueue> _queues = new(KeyComparer.Instance);
 
     public void Submit(PartsCall call)
@@ -106,8 +112,12 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
         {
             overdue = [.. queue.Waiting.TakeWhile(IsOverdue)];
             queue.Waiting.RemoveRange(0, overdue.Count);
-            queue.Keys.ForEach(key => _queues.Remove(key));
-            queue.Keys.Clear();
+            if (queue.Waiting.Count == 0 || queue.Keys.Count > KeptKeysMax)
+            {
+                queue.Keys.ForEach(key => _queues.Remove(key));
+                queue.Keys.Clear();
+            }
+
             queue.Waiting.ForEach(entry => Claim(queue, entry.Call));
             next = queue.TakeNext();
         }

@@ -63,6 +63,36 @@ public sealed class SharedExecTests : IRegisterNode
         Assert.Equal(2, _submitted.Count);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(40, false)]
+    public void A_busy_queue_keeps_a_few_keys_of_its_earlier_calls(int earlierCalls, bool waits)
+    {
+        Exec("INCR a", "INCR b");
+        for (var i = 0; i < earlierCalls; i++)
+        {
+            Exec("INCR a", $"INCR c{i}", $"INCR d{i}");
+        }
+
+        _registers.Submit(_submitted.Dequeue());
+        Exec("INCR b", "INCR e");
+
+        Assert.Equal(waits ? 1 : 2, _submitted.Count);
+    }
+
+    [Fact]
+    public void An_idle_queue_keeps_no_keys()
+    {
+        Exec("INCR a", "INCR b");
+        Exec("INCR a", "INCR c");
+        RunAll();
+
+        Exec("INCR b", "INCR d");
+        Exec("INCR c", "INCR e");
+
+        Assert.Equal(2, _submitted.Count);
+    }
+
     [Fact]
     public void The_next_transaction_begins_when_the_writes_are_applied()
     {
