@@ -135,7 +135,7 @@ internal sealed class BatchTransaction : ICallGroup
 
         public static Reads Of(BatchTransaction owner)
         {
-            var list = new RegisterList();
+            var list = new RegisterList(owner.Calls.Count);
             return new Reads(owner, list, owner.Calls.ConvertAll(call => list.Add(call.Key)));
         }
 

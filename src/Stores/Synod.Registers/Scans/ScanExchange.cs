@@ -36,6 +36,9 @@ internal sealed class ScanExchange
     private readonly Queue<OwnPage> _ownPages = new();
     private readonly Action<ScanAttempt> _continue;
 
+    /// <summary>Empty between calls. A new list for each page would allocate three times its size.</summary>
+    private readonly List<ScanEntry> _listed = [];
+
     public ScanExchange(RegisterContext context, ReadExchange reads)
     {
         _context = context;
@@ -74,10 +77,11 @@ internal sealed class ScanExchange
     /// <summary>The next registers in this node's acceptor.</summary>
     public ScanPage PageOf(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int countMax)
     {
-        var entries = new List<ScanEntry>();
-        var isLast = _context.Acceptor.List(
-            prefix.Span, from.Span, Math.Clamp(countMax, PageEntriesMin, PageEntriesMax), PageBytesMax, entries);
-        return new ScanPage(entries, isLast);
+        var count = Math.Clamp(countMax, PageEntriesMin, PageEntriesMax);
+        var isLast = _context.Acceptor.List(prefix.Span, from.Span, count, PageBytesMax, _listed);
+        var page = new ScanPage(_listed.ToArray(), isLast);
+        _listed.Clear();
+        return page;
     }
 
     /// <summary>Takes the page of an acceptor.</summary>
