@@ -150,7 +150,6 @@
     - href: decisions/0065-a-majority-removes-deleted-registers.md
     - href: decisions/0069-the-link-paces-the-sender.md
     - href: decisions/0071-requests-overlap-their-round-trips.md
-    - href: decisions/0073-versions-of-an-application-keep-each-others-data.md
     - href: decisions/0074-scripts-run-in-synods-own-interpreter.md
     - href: decisions/0075-redis-commands-have-one-table-and-one-budget-of-work.md
     - href: decisions/0076-the-work-of-one-request-is-bounded.md
@@ -158,7 +157,6 @@
     - href: decisions/0088-numbers-keep-growing-after-a-restore-or-a-recovery.md
     - href: decisions/0090-a-stalled-leader-steps-aside.md
     - href: decisions/0092-new-certificates-are-checked-before-their-use.md
-    - href: decisions/0095-a-release-runs-only-beside-its-predecessor.md
     - href: decisions/0100-long-registers-change-by-patches.md
     - href: decisions/0110-operators-reach-rows-through-the-application.md
     - href: decisions/0113-grains-and-reminders-repeat-only-conditional-writes.md
@@ -168,7 +166,6 @@
     - href: decisions/0116-a-member-counts-only-with-a-proof.md
     - href: decisions/0119-a-guard-process-ends-the-command-of-a-lock.md
     - href: decisions/0117-an-application-updates-a-register-by-compare-and-set.md
-    - href: decisions/0120-a-member-can-require-users-before-the-cluster-has-them.md
     - href: decisions/0121-the-files-of-a-deployment-follow-from-one-plan.md
     - href: decisions/0123-revocations-are-kept-in-the-cluster.md
     - href: decisions/0124-rows-have-a-contract.md
@@ -181,11 +178,8 @@
     - href: decisions/0133-transactions-on-csharp-objects-check-all-that-they-read.md
     - href: decisions/0140-each-key-has-one-queue.md
     - href: decisions/0141-a-deployment-plans-each-step-again.md
-    - href: decisions/0142-a-deployment-founds-only-once.md
-    - href: decisions/0143-a-folder-must-descend-from-the-installed-one.md
     - href: decisions/0144-the-old-authority-signs-the-new-one.md
     - href: decisions/0145-the-check-takes-the-view-of-the-majority.md
-    - href: decisions/0146-old-backups-make-room.md
     - href: decisions/0147-a-member-checks-its-next-start.md
     - name: Template for a decision
       href: decisions/0000-template.md

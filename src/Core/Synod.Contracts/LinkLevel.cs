@@ -2,7 +2,7 @@ namespace Synod.Contracts;
 
 /// <summary>
 /// The levels of the handshake. A level says which packets a process understands. A release runs only beside its
-/// predecessor (decision 0095), so every connected peer has at least the level <see cref="Predecessor"/>.
+/// predecessor (decision 0126), so every connected peer has at least the level <see cref="Predecessor"/>.
 /// </summary>
 internal static class LinkLevel
 {

@@ -3,7 +3,7 @@ namespace Synod.Node.Backup;
 /// <summary>A scheduled backup in its folder.</summary>
 internal sealed record SavedBackup(BackupName Name, long Bytes);
 
-/// <summary>Decides which old backups make room for the next one, and for the data. See docs/decisions/0146.</summary>
+/// <summary>Decides which old backups make room for the next one, and for the data. See docs/decisions/0122.</summary>
 /// <param name="Files">The files of this cluster up to now, the oldest first.</param>
 /// <param name="FreeBytes">What the folder can still take.</param>
 /// <param name="TotalBytes">The size of its disk.</param>
