@@ -102,11 +102,8 @@
     - href: internals/algorithms/horizons.md
     - href: internals/algorithms/transactions-over-registers.md
     - href: internals/algorithms/placement-of-chunks.md
-    - href: internals/algorithms/two-phase-commit.md
-    - href: internals/algorithms/three-phase-commit.md
     - href: internals/algorithms/paxos-commit.md
   - href: internals/testing.md
-  - href: internals/growth.md
   - href: internals/performance.md
   - name: Decisions
     href: decisions/README.md
