@@ -35,7 +35,7 @@ internal sealed class StructTable<T>(int chunkLog)
                 Array.Resize(ref _chunks, Math.Max(8, _chunkCount * 2));
             }
             // Pinning spares the collector from copying large tables. A small table is not pinned, because only a
-            // full collection frees pinned arrays.
+            // full collection frees pinned arrays. The first array can thus move, so no code may keep a pointer to it.
             var chunk = GC.AllocateUninitializedArray<T>(_mask + 1, pinned: _chunkCount > 0);
             chunk[0] = default; // Callers may read entry 0.
             _chunks[_chunkCount++] = chunk;

@@ -45,7 +45,10 @@ internal static class AgeMessages
         return context.Expiries.AgeOf(context.Now, key, KeyHash.Of(key));
     }
 
-    /// <summary>Tells all counts, unless the journal lacks some. The peer then asks again.</summary>
+    /// <summary>
+    /// Tells all counts, unless the journal lacks some. The peer then asks again. After a crash of this node, the peer
+    /// could otherwise have a higher count than any that a reported remaining time has allowed for.
+    /// </summary>
     public static void AnswerWithRuns(RegisterContext context, NodeId from, ulong ticket)
     {
         if (!context.Expiries.HasUnrecorded)

@@ -9,7 +9,6 @@ public class CommitPages
     [Fact]
     public void Two_phase_commit_is_paxos_commit_with_one_acceptor()
     {
-        // page: two-phase-commit
         // Two-phase commit is Paxos Commit with a single acceptor: the coordinator's disk.
         var coordinator = Configuration.OfMajority(1);
         NodeId[] participants = [new(11), new(12)];
@@ -29,14 +28,12 @@ public class CommitPages
 
         // The weakness: every quorum contains the one coordinator. While it is down, no node can learn the outcome.
         Check.That(!coordinator.Quorums.IsPhase1Quorum(MemberSet.Empty));
-        // end of page
     }
 
     [Scenario("T4")]
     [Fact]
     public void An_isolated_member_cannot_decide_alone()
     {
-        // page: three-phase-commit
         // Two nodes recover at the same time, each on its side of a cut network. Three-phase commit lets both decide.
         // Here the side without a quorum cannot decide.
         var cluster = Configuration.OfMajority(3);
@@ -72,7 +69,6 @@ public class CommitPages
         var ofMajority = ProposalsOf(new NodeId(22), acceptors[1], acceptors[2]);
         Check.That(ofMinority == 0); // the smaller side waits
         Check.That(ofMajority == 2); // the larger side ends it
-        // end of page
     }
 
     [Fact]
