@@ -115,12 +115,14 @@ internal sealed class S3Api : IDedicatedHttpApi
             CloseAfterAnswer(http);
         }
         var (began, result) = (Stopwatch.GetTimestamp(), RequestResult.ServerError);
+        S3Call? served = null;
         try
         {
             using var call = new S3Call(http, _store, _transfers, _batches, _clients.Requests, _time, _log)
             {
                 Client = new(_node.Authenticator.Audit, "s3", http.Connection.RemoteIpAddress, ""),
             };
+            served = call;
             await RouteAsync(call, operation);
             result = RequestResult.Ok;
         }
@@ -128,11 +130,11 @@ internal sealed class S3Api : IDedicatedHttpApi
         {
             result = error.Status is < 500 or 501 ? RequestResult.ClientError : RequestResult.ServerError;
             error.ReportTo(_clients.Requests);
-            await SendErrorAsync(http, error);
+            await SendErrorAsync(http, served?.User ?? "", error);
         }
         finally
         {
-            _clients.Requests.Ended(result, began);
+            _clients.Requests.Ended(served?.User ?? "", result, began);
         }
     }
 
@@ -203,7 +205,7 @@ internal sealed class S3Api : IDedicatedHttpApi
         await (FormBody.IsIn(call) ? FormUpload.RunAsync(call, _authenticator) : Router.RunAsync(call));
     }
 
-    private async Task SendErrorAsync(HttpContext http, S3Exception error)
+    private async Task SendErrorAsync(HttpContext http, string user, S3Exception error)
     {
         if (http.Response.HasStarted)
         {
@@ -229,7 +231,7 @@ internal sealed class S3Api : IDedicatedHttpApi
             "Error", Xml.Of("Code", error.Code), Xml.Of("Message", error.Message), error.Details,
             Xml.Of("RequestId", http.TraceIdentifier)));
         (http.Response.ContentType, http.Response.ContentLength) = (Xml.ContentType, body.Length);
-        _clients.Requests.Sent(body.Length);
+        _clients.Requests.Sent(user, body.Length);
         await http.Response.Body.WriteAsync(body);
     }
 }

@@ -150,7 +150,7 @@ internal sealed class ZeroMqApi : IConnectionApi
     {
         using var handshakeParser = new MessageParser(SubscriptionBytesMax, 1, _received);
         var login = _clients.LoginOf(connection);
-        var client = new MessageChannel(channel, _clients.Requests, _received);
+        var client = new MessageChannel(channel, _clients.Requests, _received) { Login = login };
         channel.SetDeadline(HandshakeTimeout);
         var (wantsUpdates, problem) = await Handshake.RunAsync(channel, handshakeParser, login).ConfigureAwait(false);
         channel.SetDeadline(Timeout.InfiniteTimeSpan);

@@ -5,8 +5,10 @@ using Synod.Hosting.Http;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
+using Synod.Hosting.Serving;
 using Synod.Hosting.Threads;
 using Synod.Hosting.Upkeep;
+using Synod.Hosting.Usage.Load;
 using Synod.Node;
 using Synod.Node.Limits;
 using Synod.Node.Machines;
@@ -20,7 +22,7 @@ namespace Synod.Hosting;
 internal static class HostedApis
 {
     public static HostedNode Create(
-        NodeLife life, NodeHostOptions options, NodeTls tls, SocketPoller? poller, OpenParts parts)
+        NodeLife life, NodeHostOptions options, NodeTls tls, SocketPoller? poller, NodeLoad load, OpenParts parts)
     {
         var (limits, keys, setup) = (life.Context.Limits, life.Keys, life.Context.Setup);
         var roundTrips = new RoundTripSampler(keys.Node);
@@ -28,10 +30,11 @@ internal static class HostedApis
         var members = new MemberAudit(audit, keys.Service.Members);
         keys.Observer.MemberListChanged += () => members.Learned(keys.Service.Members);
         var metrics = parts.Add(new OpenParts()); // They outlast the server, which reads them.
-        var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers));
+        var http = parts.Add(new HttpHost(HttpOptionsOf(options, limits, tls), setup.Loggers) { Load = load });
         var checks = parts.Add(new Loops(life.Context.Machine, e => life.Context.Fault.ThreadFailed("checks", e)));
         http.RepeatShort = checks.RepeatShort;
         checks.RepeatShort(RoundTripSampler.Interval, roundTrips.Sample);
+        checks.RepeatShort(RequestHistory.SampleInterval, load.Sample);
         var (groups, registers) = (new GroupNodes(life.Stores), RegistersOf(life));
         var own = metrics.Add(new NodeMetrics(keys.Service, keys.Observer, http.MeterScope));
         own.AddShares(limits.Ledger);
@@ -69,6 +72,9 @@ internal static class HostedApis
         http.NodePages["/check"] =
             new CheckPage(life, new("console") { Authenticator = hosted.Authenticator }, http.NewPageBuilder());
         http.NodePages["/drain"] = new DrainPage(life, new("console") { Authenticator = hosted.Authenticator });
+        var scrapers = new ClientContext("console") { Authenticator = hosted.Authenticator };
+        http.MaySeeUsers = async request =>
+            hosted.Authenticator.Access.RightsOf(await scrapers.CallerOfPageAsync(request).ConfigureAwait(false)).IsRoot;
         tls.Measure(http.MeterScope, hosted.Authenticator);
         foreach (var create in options.HttpApis)
         {

@@ -10,6 +10,8 @@ using Synod.Hosting.Metrics;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.Hosting.Upkeep;
+using Synod.Hosting.Usage;
+using Synod.Hosting.Usage.Load;
 using Synod.KeyValue;
 using Synod.KeyValue.Alarms;
 using Synod.Node;
@@ -155,6 +157,7 @@ internal sealed class HostedNode
         var context = new ClientContext(api) { Authenticator = Authenticator, Ledger = Ledger, Spill = Spill };
         Http.Measure(api, context.Requests);
         context.Requests.Refusals = Http.RefusalsOf(api);
+        context.Requests.Users = Http.Load.Of(api);
         return context;
     }
 
@@ -178,6 +181,10 @@ internal sealed class HostedNode
 
     /// <inheritdoc cref="NodeHealth.ProveAsync"/>
     internal Task<NodeState> ProveAsync() => Task.Run(_life.Health.ProveAsync);
+
+    /// <inheritdoc cref="LoadExchange.AskAllAsync"/>
+    internal Task<LoadReport> AskLoadAsync(int seconds, string? onlyUser, CancellationToken cancellation) =>
+        LoadExchange.AskAllAsync(_life, Http.Load, seconds, onlyUser, cancellation);
 
     /// <summary>Notes that a caller has saved a good backup, which began so many seconds ago.</summary>
     internal void CountBackup(int ageSeconds)

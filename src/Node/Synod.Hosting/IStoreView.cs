@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Contracts;
+using Synod.Hosting.Usage.Space;
 
 namespace Synod.Hosting;
 
@@ -11,6 +12,9 @@ internal interface IStoreView
 {
     /// <summary>The name of its page, which is served at <c>/console/PAGE</c>.</summary>
     string Page { get; }
+
+    /// <summary>Counts the store for <c>synod usage</c>.</summary>
+    ISpaceSource Space { get; }
 
     /// <summary>Whether the page shows the group that has this state.</summary>
     bool Shows(IStateMachine state);

@@ -8,6 +8,7 @@ using Synod.Hosting.Backup;
 using Synod.Hosting.Certificates;
 using Synod.Hosting.Machines;
 using Synod.Hosting.Security;
+using Synod.Hosting.Usage.Load;
 using Synod.Node;
 using Synod.Node.Directories;
 using Synod.Node.Logging;
@@ -171,6 +172,7 @@ internal sealed class NodeHost : IAsyncDisposable
             Tls = tls.Peers,
             PlainLinks = PeerSecurity.PlainLinksOf(options),
             Trust = revocations.Exchange,
+            Load = new NodeLoad(TimeProvider.System),
             InMemory = options.PeersInMemory,
             ZeroMq = options.ZeroMq,
             ClientUrls = options.ListenClientUrls,
@@ -181,7 +183,7 @@ internal sealed class NodeHost : IAsyncDisposable
         PeerSecurity.DeleteStoredKeys(machine.Files, settings.DataDirectory);
         new FounderNote(life.Context.Setup, life.Context.Directory.Record).Update();
         options = options.With(life.Context.Settings, life.Context.Setup.Stores);
-        var hosted = HostedApis.Create(life, options, tls, machine.Poller, parts);
+        var hosted = HostedApis.Create(life, options, tls, machine.Poller, network.Load, parts);
         hosted.Authenticator.StopIfOpen = OpenClusterGuard.Create(life, options.Authentication);
         life.Context.Limits.LogLimits(log, life.Keys.Options);
         hosted.Http.NodePages[CertificatesPage.Path] =

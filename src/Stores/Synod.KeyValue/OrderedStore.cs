@@ -324,6 +324,9 @@ internal sealed partial class OrderedStore : IStateMachine, ITimedStateMachine, 
         set => _operations.Slices = value;
     }
 
+    /// <inheritdoc cref="SizeWalk.Step"/>
+    internal bool Measure(SizeWalk walk, int versionsMax) => walk.Step(_space, versionsMax);
+
     /// <summary>The holds of answers that are read in pieces.</summary>
     internal VersionHolds Holds => _space.Holds;
 

@@ -2,6 +2,7 @@ using Synod.Client.Etcd;
 using Synod.Node.Checkup;
 using Synod.Server.CommandLine;
 using Synod.Server.Setup;
+using Synod.Server.Usage;
 
 namespace Synod.Server.Actions;
 
@@ -46,6 +47,8 @@ internal sealed class CheckList(
         var findings = all.Union(Local).Where(finding => !ignored.Contains(finding.Check))
             .Select(finding => finding with { Remedy = FolderHints.Reword(finding.Remedy, Folder) })
             .GroupBy(static finding => finding.Check).SelectMany(static same => same).ToList();
+        var usage = new UsageCall(endpoints, timeout, credentials, new EndpointCheck(endpoints, timeout, credentials));
+        findings = await LargestParts.NameAsync(findings, usage, error, cancellation).ConfigureAwait(false);
         foreach (var line in json ? findings.Select(Json) : Lines(findings))
         {
             output.WriteLine(line);

@@ -7,6 +7,7 @@ using Synod.Protocol.Etcd;
 using Synod.Server.CommandLine;
 using Synod.Server.Setup;
 using Synod.Server.Trust;
+using Synod.Server.Usage;
 
 namespace Synod.Server.Actions;
 
@@ -220,6 +221,10 @@ internal sealed class ClientActions(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     public Task<int> DrainAsync(string member, bool isUndo, CancellationToken cancellation) => MemberAsync(
         members => members.DrainAsync(member, isUndo, new DrainCall(endpoints, timeout, Credentials, Check)),
         isChange: true, cancellation);
+
+    /// <summary>Runs the calls of <c>synod usage</c>, and reports their failure.</summary>
+    public Task<int> UsageAsync(Func<UsageCall, Task> action, CancellationToken cancellation) =>
+        ReadAsync(_ => action(new UsageCall(endpoints, timeout, Credentials, Check)), cancellation);
 
     /// <summary>Runs the calls of a further command, and reports their failure.</summary>
     public Task<int> RunAsync(Func<ClusterCalls, Task> action, bool isChange, CancellationToken cancellation) =>

@@ -39,6 +39,7 @@ internal static class CommandList
         ("watch", static () => WithExamples(ClientCommands.Watch())),
         ("status", static () => WithExamples(ClientCommands.Status())),
         ("check", static () => WithExamples(ClientCommands.Check())),
+        ("usage", static () => WithExamples(UsageCommand.Build())),
         ("bench", static () => WithExamples(BenchCommand.Create())),
     ];
 

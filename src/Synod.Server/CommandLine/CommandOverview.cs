@@ -10,7 +10,7 @@ internal static class CommandOverview
         ("Try it", ["dev", "learn", "bench"]),
         ("Set up a cluster", ["setup", "init", "serve"]),
         ("Control access", ["user", "role", "auth", "access-key", "certs", "keys"]),
-        ("Operate", ["status", "check", "member", "alarm", "compact", "hash"]),
+        ("Operate", ["status", "check", "usage", "member", "alarm", "compact", "hash"]),
         ("Back up and recover", ["backup", "restore", "recover", "snapshot"]),
         ("Work with data", ["put", "get", "del", "watch", "lock", "register", "rows", "objects", "zookeeper"]),
     ];
@@ -25,6 +25,7 @@ internal static class CommandOverview
         ["keys"] = "Create the keys of members that talk over ZeroMQ.",
         ["status"] = "Show the members, and how many failures they can take.",
         ["check"] = "List what would hurt later, each with its remedy.",
+        ["usage"] = "Show who takes the room and who makes the load.",
         ["recover"] = "Make one survivor a cluster, after a majority is lost.",
         ["snapshot"] = "Save or restore only the etcd keys.",
         ["put"] = "Write an etcd key.",

@@ -2,9 +2,12 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Console;
 using Synod.Api.Console.Files;
 using Synod.Api.Etcd.Hosting;
+using Synod.Api.Redis.Keys;
 using Synod.Contracts;
 using Synod.Engine.Membership;
 using Synod.Hosting;
+using Synod.Hosting.Usage;
+using Synod.Hosting.Usage.Space;
 using Synod.Node.Settings;
 using Synod.Server.CommandLine;
 using Synod.Server.Logging;
@@ -175,8 +178,23 @@ internal static class NodeProcess
             [
                 hosted => EtcdApi.For(hosted, origins),
                 hosted => new ConsoleApi(hosted, site, origins) { Views = views },
+                hosted => UsagePagesOf(hosted, views, origins),
             ],
         };
+    }
+
+    /// <summary>They admit the same callers as the pages of the console.</summary>
+    private static UsagePages UsagePagesOf(HostedNode node, IEnumerable<IStoreView> views, string[] origins)
+    {
+        var access = new ConsoleAccess(new("console") { Authenticator = node.Authenticator }, origins)
+        {
+            HasOtherStores = () => node.HasOtherStores,
+        };
+        var databases = Enumerable.Range(0, Databases.Count)
+            .Select(static number => new RegisterSpace([.. Databases.Mark], (byte)number));
+        return new UsagePages(
+            node, [.. SpaceStores.SourcesWith(views), .. databases],
+            (http, serve) => access.ServeAsync(http, (_, caller) => serve(caller)));
     }
 
     private static string? DescribeStartFailure(Exception failure) =>

@@ -67,7 +67,7 @@ internal sealed class CounterDescriptor() : ApiDescriptor(Name, Name, 2181)
                     ? new(null!, behind)
                     : await _node.Groups[Name].ExecuteAsync(Counter.Add(_step));
                 _requests.Return(bytes);
-                _clients.Requests.Ended(failure is null ? RequestResult.Ok : RequestResult.ServerError, began);
+                _clients.Requests.Ended("", failure is null ? RequestResult.Ok : RequestResult.ServerError, began);
                 var answer = failure?.ToString() ?? $"{((Counter.Sum)outcome).Total} {login.Caller.Name}";
                 await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(answer.Trim() + "\n"));
             }

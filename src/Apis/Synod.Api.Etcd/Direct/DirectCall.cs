@@ -123,7 +123,7 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         answer = _status.IsOk ? _answer : null;
         if (answer is not null)
         {
-            method.Sent.Count(answer.TotalLength - GrpcFrame.PrefixBytes);
+            method.CountSent(admitted.Caller, answer.TotalLength - GrpcFrame.PrefixBytes);
         }
         else if (_call is not { IsAbandoned: true })
         {
@@ -144,7 +144,7 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
 
     private void Begin(ReadOnlySpan<byte> message)
     {
-        admitted.Method.Method.Received.Count(message.Length);
+        admitted.Method.Method.CountReceived(admitted.Caller, message.Length);
         GrpcStatus refusal;
         try
         {
@@ -163,6 +163,7 @@ internal sealed class DirectCall(DirectService service, AdmittedCall admitted, i
         }
         StopReceiving();
         _call.Caller = admitted.Caller;
+        (_call as WriteCall)?.AuditAs(service.Admission.AuditOf(admitted.Caller, owner.Address));
         _call.Submit(service.Node, this);
     }
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
+using Synod.Engine.Requests;
 using Synod.Hosting.Serving;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -84,6 +85,22 @@ internal abstract class GrpcMethod(GrpcService service, string name, string type
     /// <summary>Messages to clients.</summary>
     public MessageMeter Sent { get; } = new();
 
+    /// <summary>Counts a message from a client. For its user, each message of a stream is a request.</summary>
+    public void CountReceived(Caller caller, long bytes)
+    {
+        Received.Count(bytes);
+        var user = Service.Users.Of(caller.Name);
+        user.AddRequests(1);
+        user.AddReceived(bytes);
+    }
+
+    /// <summary>Counts a message to a client.</summary>
+    public void CountSent(Caller caller, long bytes)
+    {
+        Sent.Count(bytes);
+        Service.Users.Of(caller.Name).AddSent(bytes);
+    }
+
     /// <summary>Counts the end of a call.</summary>
     public void CountEnd(GrpcStatus status, TimeSpan took)
     {
@@ -138,7 +155,7 @@ internal abstract class GrpcMethod(GrpcService service, string name, string type
     protected (T? Request, GrpcStatus Refusal) Parse<T>(
         in ReadOnlySequence<byte> message, ApiContext context, ParseRequest<T> parse)
     {
-        Received.Count(message.Length);
+        CountReceived(context.Caller, message.Length);
         var flat = message.IsSingleSegment ? null : new PooledBuffer();
         if (flat is not null)
         {

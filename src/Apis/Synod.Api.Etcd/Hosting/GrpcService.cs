@@ -3,6 +3,7 @@ using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Serving;
+using Synod.Hosting.Usage.Load;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -14,6 +15,8 @@ internal sealed record GrpcService(
     string Name, INode Node, LeaderRequirement Leader, EtcdApiOptions Options, CancellationToken Closing)
 {
     public LimitRefusals Refusals { get; init; } = new();
+
+    public required UserRequests Users { get; init; }
 
     /// <summary>A method whose request becomes one call of the node.</summary>
     public UnaryMethod Unary<T>(

@@ -37,7 +37,7 @@ internal sealed class ServerStreamMethod<T>(
         {
             answer.Clear();
             AnswerWriter.Frame(answer, message);
-            Sent.Count(answer.Length - GrpcFrame.PrefixBytes);
+            CountSent(context.Caller, answer.Length - GrpcFrame.PrefixBytes);
             body.Append(answer.Written);
             var flushing = body.FlushAsync(ends.Token).AsTask();
             if (WaitsForOthers && answer.IsCounted)

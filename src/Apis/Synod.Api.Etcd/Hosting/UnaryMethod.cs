@@ -41,6 +41,10 @@ internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest
         {
             waiting.Client = context.Client;
         }
+        else if (call is WriteCall write)
+        {
+            write.AuditAs(context.Client);
+        }
         var running = call.RunAsync(Service.Node);
         // A call that waits for other clients must end when its own client disconnects. Other calls end soon anyway.
         await using var gone = AbandonAt(call, GrpcStatus.Cancelled, call.MayWaitLong ? http.RequestAborted : default);
@@ -55,7 +59,7 @@ internal sealed class UnaryMethod(GrpcService service, string name, ParseRequest
         if (status.IsOk)
         {
             GrpcResponse.Begin(http.Response);
-            Sent.Count(context.Answer.TotalLength - GrpcFrame.PrefixBytes);
+            CountSent(context.Caller, context.Answer.TotalLength - GrpcFrame.PrefixBytes);
             if (context.Answer.Streamed is not null)
             {
                 CountUnread(http, context.Answer.UncountedBytes);

@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using Synod.Api.Etcd.Protocol;
 using Synod.Contracts;
 using Synod.Engine.Requests;
 using Synod.Hosting.Audit;
 using Synod.KeyValue;
 using Synod.KeyValue.Commands;
+using Synod.KeyValue.Outcomes;
 using Synod.KeyValue.Requests;
 
 namespace Synod.Api.Etcd.Hosting;
@@ -13,6 +15,9 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
 {
     private UnaryCore _core = new(answer);
 
+    /// <summary>Null unless the command can delete keys, so that a put stays small.</summary>
+    private StrongBox<AuditClient>? _deleter;
+
     /// <inheritdoc/>
     public bool IsAbandoned => _core.IsAbandoned;
 
@@ -21,6 +26,15 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
 
     /// <summary>Whether <see cref="Answer"/> has left the answer and its <see cref="End"/> to later turns.</summary>
     protected bool IsPaused { get; set; }
+
+    /// <summary>Names the client for the <see cref="DeletionAudit"/>. Call it before the call is submitted.</summary>
+    public void AuditAs(in AuditClient client)
+    {
+        if (new CommandReader(Command.Span).Begin() is CommandKind.DeleteRange or CommandKind.Txn)
+        {
+            _deleter = new(client);
+        }
+    }
 
     /// <inheritdoc/>
     public void Submit(INode node, ICallReceiver receiver)
@@ -35,6 +49,11 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     /// <inheritdoc/>
     public sealed override void Applied(Outcome outcome, OrderedStore store)
     {
+        // The line must not depend on the answer, because the client can have left.
+        if (_deleter is not null)
+        {
+            DeletionAudit.Record(_deleter.Value, Command.Span, (StoreOutcome)outcome);
+        }
         GrpcStatus status;
         try
         {
@@ -51,7 +70,14 @@ internal abstract class WriteCall(ReadOnlyMemory<byte> command, PooledBuffer ans
     }
 
     /// <inheritdoc/>
-    public sealed override void Fail(Failure failure) => _core.End(EtcdErrors.Of(failure));
+    public sealed override void Fail(Failure failure)
+    {
+        if (_deleter is not null)
+        {
+            DeletionAudit.Record(_deleter.Value, Command.Span, AuditClient.ResultOf(failure));
+        }
+        _core.End(EtcdErrors.Of(failure));
+    }
 
     /// <summary>Ends a call whose command has been applied.</summary>
     protected virtual void End(GrpcStatus status) => _core.End(status);

@@ -25,7 +25,7 @@ internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewal
         await http.Response.BodyWriter.FlushAsync(http.RequestAborted).ConfigureAwait(false);
         var pending = Channel.CreateBounded<PendingRenewal>(
             new BoundedChannelOptions(PendingMax) { SingleReader = true, SingleWriter = true });
-        var writing = WriteAllAsync(pending.Reader, http.Response.BodyWriter, context.Answer, ends);
+        var writing = WriteAllAsync(pending.Reader, http.Response.BodyWriter, context, ends);
         GrpcStatus status;
         try
         {
@@ -43,8 +43,9 @@ internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewal
     }
 
     private async Task<GrpcStatus> WriteAllAsync(
-        ChannelReader<PendingRenewal> pending, PipeWriter output, PooledBuffer frames, StreamEnd ends)
+        ChannelReader<PendingRenewal> pending, PipeWriter output, ApiContext context, StreamEnd ends)
     {
+        var frames = context.Answer;
         while (await pending.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
             frames.Clear();
@@ -84,7 +85,7 @@ internal sealed class KeepAliveMethod(GrpcService service, LeaseRenewals renewal
                     ID = next.Id,
                     TTL = seconds,
                 });
-                Sent.Count(frames.Length - before - GrpcFrame.PrefixBytes);
+                CountSent(context.Caller, frames.Length - before - GrpcFrame.PrefixBytes);
             }
             output.Append(frames.Written);
             var flush = await output.FlushAsync(CancellationToken.None).ConfigureAwait(false);

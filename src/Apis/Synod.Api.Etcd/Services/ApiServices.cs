@@ -83,7 +83,11 @@ internal sealed class ApiServices : IDisposable
         Requests = new RequestDispatcher(methods, gateway, limits, admission, options, time, logger);
         Direct = new DirectService(direct, node, admission, limits, options, time, logger);
 
-        GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token) { Refusals = refusals };
+        GrpcService Service(string name) => new(name, node, _leader, options, _closing.Token)
+        {
+            Refusals = refusals,
+            Users = host.Load.Of("etcd"),
+        };
 
         DirectMethod Store(string name, ParseRequest<IStoreCall> begin) =>
             new(new UnaryMethod(Service(KvService.Name), name, begin), begin);

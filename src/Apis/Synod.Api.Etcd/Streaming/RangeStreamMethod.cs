@@ -43,7 +43,7 @@ internal sealed class RangeStreamMethod(GrpcService service, ParseRequest<RangeP
         {
             return status;
         }
-        Sent.Count(answer.TotalLength - GrpcFrame.PrefixBytes);
+        CountSent(context.Caller, answer.TotalLength - GrpcFrame.PrefixBytes);
         var stream = new AnswerStream(Service.Node, piece => AnswerPieces.WriteAsync(http, piece), http.Abort);
         return await stream.SendAsync(answer).ConfigureAwait(false) ? GrpcStatus.Ok : GrpcStatus.Cancelled;
     }

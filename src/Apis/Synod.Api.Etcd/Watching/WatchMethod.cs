@@ -29,7 +29,9 @@ internal sealed class WatchMethod(GrpcService service, WatchStreams streams)
             var body = DirectBodyWriter.TryTakeOver(http) ?? http.Response.BodyWriter;
             // Some clients wait for the response headers before they send a request.
             await http.Response.BodyWriter.FlushAsync(ends.Token).ConfigureAwait(false);
-            writing = stream.Outbox.WriteAllAsync(body, Sent, http.Abort, http.RequestAborted);
+            var caller = context.Caller;
+            writing = stream.Outbox.WriteAllAsync(
+                body, bytes => CountSent(caller, bytes), http.Abort, http.RequestAborted);
             status = await ReadAllAsync(http, context, ends, RequestParser.Of(WatchRequest.Parser), Handle, Pause)
                 .ConfigureAwait(false);
         }

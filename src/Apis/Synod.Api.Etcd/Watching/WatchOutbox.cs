@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Threading.Channels;
 using Synod.Api.Etcd.Direct;
 using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Streaming;
 using Synod.KeyValue;
 
@@ -33,7 +32,7 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
 
     /// <summary>Without it, a frame that skips the queue could land between the pieces of a queued one.</summary>
     private readonly Lock _posting = new();
-    private (DirectBodyWriter Body, MessageMeter Sent)? _direct;
+    private (DirectBodyWriter Body, Action<long> CountSent)? _direct;
     private PooledBuffer? _spare;
 
     // Completed and replaced when the writer makes room in a full queue.
@@ -80,10 +79,10 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
         var bytes = frame.TotalLength + MessageOverheadBytes;
         lock (_posting)
         {
-            if (_direct is var (body, sent) && WaitingBytes == 0 && frame.Streamed is null
+            if (_direct is var (body, countSent) && WaitingBytes == 0 && frame.Streamed is null
                 && body.TrySend(frame.Written))
             {
-                sent.Count(frame.Length - GrpcFrame.PrefixBytes);
+                countSent(frame.Length - GrpcFrame.PrefixBytes);
                 KeepOrReturn(frame);
                 EndStarving(); // The frame itself can have taken the room of its watcher.
                 return;
@@ -125,14 +124,14 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
 
     /// <summary>Writes frames until the outbox is completed and empty, or until the client disconnects.</summary>
     /// <param name="output">The response body.</param>
-    /// <param name="sent">Counts the messages.</param>
+    /// <param name="countSent">Counts a message with its bytes.</param>
     /// <param name="abort">Aborts the call of a client that reads too slowly.</param>
     /// <param name="aborted">Cancelled when the client disconnects.</param>
-    public async Task WriteAllAsync(PipeWriter output, MessageMeter sent, Action abort, CancellationToken aborted)
+    public async Task WriteAllAsync(PipeWriter output, Action<long> countSent, Action abort, CancellationToken aborted)
     {
         lock (_posting)
         {
-            _direct = output is DirectBodyWriter direct ? (direct, sent) : null;
+            _direct = output is DirectBodyWriter direct ? (direct, countSent) : null;
         }
         try
         {
@@ -142,7 +141,7 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
                 bool isCompleted;
                 try
                 {
-                    var large = WriteQueued(output, sent, flushed);
+                    var large = WriteQueued(output, countSent, flushed);
                     var whole = large is { Streamed: null } ? large.WrittenMemory : default;
                     var flushing = FlushAsync(output, whole, aborted);
                     isCompleted = flushing.IsCompletedSuccessfully
@@ -227,13 +226,13 @@ internal sealed class WatchOutbox(int bytesMax, AnswerBudget budget, Action room
     }
 
     /// <returns>A large or streamed frame that is not written yet, or null.</returns>
-    private PooledBuffer? WriteQueued(PipeWriter output, MessageMeter sent, List<Message> flushed)
+    private PooledBuffer? WriteQueued(PipeWriter output, Action<long> countSent, List<Message> flushed)
     {
         var written = 0;
         while (written < BytesPerFlush && _messages.Reader.TryRead(out var message))
         {
             flushed.Add(message); // Before the write, which throws if the client has cancelled the call.
-            sent.Count(message.Frame.TotalLength - GrpcFrame.PrefixBytes);
+            countSent(message.Frame.TotalLength - GrpcFrame.PrefixBytes);
             if (message.Frame is { Length: > BytesPerFlush } or { Streamed: not null })
             {
                 return message.Frame;

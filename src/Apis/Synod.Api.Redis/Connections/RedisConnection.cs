@@ -177,10 +177,11 @@ internal sealed class RedisConnection(
     private void CountCommands(long began)
     {
         var (ofClient, ofServer) = _reply.TakeErrorCounts();
-        metrics.Ended(RequestResult.Ok, began, _commands - ofClient - ofServer);
-        metrics.Ended(RequestResult.ClientError, began, ofClient);
-        metrics.Ended(RequestResult.ServerError, began, ofServer);
-        metrics.Received(_commandBytes);
+        var user = session.Login.User;
+        metrics.Ended(user, RequestResult.Ok, began, _commands - ofClient - ofServer);
+        metrics.Ended(user, RequestResult.ClientError, began, ofClient);
+        metrics.Ended(user, RequestResult.ServerError, began, ofServer);
+        metrics.Received(user, _commandBytes);
         (_commands, _commandBytes) = (0, 0);
     }
 
@@ -352,7 +353,7 @@ internal sealed class RedisConnection(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> TrySendAsync()
     {
-        metrics.Sent(channel.Outbox.WrittenBytes);
+        metrics.Sent(session.Login.User, channel.Outbox.WrittenBytes);
         var sending = channel.Outbox.SendWrittenAsync();
         if (!sending.IsCompleted)
         {

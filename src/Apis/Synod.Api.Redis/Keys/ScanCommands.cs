@@ -6,6 +6,7 @@ using Synod.Api.Redis.Members;
 using Synod.Api.Redis.Protocol;
 using Synod.Api.Redis.Sessions;
 using Synod.Api.Redis.Strings;
+using Synod.Hosting.Audit;
 using Synod.Hosting.Limits;
 using Synod.Hosting.Serving;
 using Synod.Registers.Copies;
@@ -117,11 +118,13 @@ internal sealed class ScanCommands(
             deleted += count;
             if (error is not null)
             {
+                session.Login.Flushed(database, deleted, AuditResult.Unknown);
                 reply.Error(deleted == 0 ? error : $"PARTIAL {deleted} keys were deleted; then it failed with: {error}");
                 return;
             }
             next = page.Next;
         }
+        session.Login.Flushed(database, deleted, AuditResult.Done);
         reply.Ok();
     }
 

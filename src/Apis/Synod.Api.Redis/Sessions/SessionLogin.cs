@@ -22,6 +22,9 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
 
     public string Name => login.Caller.IsAnonymous ? DefaultUser : login.Caller.Name;
 
+    /// <summary>The name in the counts of requests. It is empty without a login.</summary>
+    public string User => login.Caller.Name;
+
     /// <summary>Whether <c>AUTH password</c> has a password to compare with.</summary>
     public bool HasPassword => login.IsRequired || login.Caller is { Name: DefaultUser, PasswordStamp: not 0 };
 
@@ -89,6 +92,11 @@ internal sealed class SessionLogin(ClientLogin login, ConnectionContext connecti
     /// <summary>Records the start of an export of the keys with a prefix.</summary>
     public void Exports(ReadOnlySpan<byte> prefix) =>
         login.Audit.Record("export", AuditObject.Of("prefix", prefix), AuditResult.Begun);
+
+    /// <summary>Records the deletion of one database, or of all.</summary>
+    public void Flushed(int? database, long deleted, AuditResult result) => login.Audit.RecordDeletion(
+        database is null ? "FLUSHALL" : "FLUSHDB",
+        AuditObject.Of("database", $"{database}").And("deleted", $"{deleted}"), result);
 
     public void LogOut() => login.LogOut();
 }

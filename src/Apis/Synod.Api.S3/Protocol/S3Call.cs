@@ -68,6 +68,9 @@ internal sealed class S3Call(
     /// <summary>Records the actions of the caller. It has a user after a signature or password is verified.</summary>
     public AuditClient Client { get; set; }
 
+    /// <summary>The name in the counts of requests. It is empty for an anonymous caller.</summary>
+    public string User => Client.User ?? "";
+
     /// <summary>What the request concerns beside its target.</summary>
     public AuditObject Subject { get; set; }
 
@@ -179,7 +182,7 @@ internal sealed class S3Call(
         _bytesSinceRestart += count;
         _stall?.IsPaused = true;
         _stall?.Rule.Moved(count);
-        metrics.Received(count);
+        metrics.Received(User, count);
         if (_bytesSinceRestart >= StallRule.ProgressBytesMin)
         {
             RestartIdleTimeout();
@@ -198,7 +201,7 @@ internal sealed class S3Call(
             var wanted = Math.Min(buffer.Length, TransferMemory.PieceBytes);
             var count = await buffer.TakeAsync(body.GetMemory(wanted)[..wanted]);
             body.Advance(count);
-            metrics.Sent(count);
+            metrics.Sent(User, count);
             var flush = body.FlushAsync();
             if (!flush.IsCompleted)
             {

@@ -6,18 +6,24 @@ namespace Synod.Api.Zeo.Connections;
 
 /// <summary>Pairs the requests of one connection with their answers, for the request metrics.</summary>
 /// <param name="metrics">The metrics.</param>
+/// <param name="login">Names the user.</param>
 /// <param name="openMax">Above this number, the oldest request counts as given up.</param>
-internal sealed class OpenRequests(RequestMetrics metrics, int openMax)
+internal sealed class OpenRequests(RequestMetrics metrics, ClientLogin login, int openMax)
 {
     private readonly Lock _gate = new();
     private readonly List<(ReadOnlyMemory<byte> Id, long Began)> _open = [];
+
+    private string User => login.Caller.Name;
+
+    /// <summary>Counts the bytes of a message from the client.</summary>
+    public void Received(int bytes) => metrics.Received(User, bytes);
 
     /// <summary>Notes a request. One that wants no answer has ended.</summary>
     public void Begin(in ZeoRequest request)
     {
         if (!request.WantsAnswer)
         {
-            metrics.Ended(RequestResult.Ok, Stopwatch.GetTimestamp());
+            metrics.Ended(User, RequestResult.Ok, Stopwatch.GetTimestamp());
             return;
         }
         lock (_gate)
@@ -33,7 +39,7 @@ internal sealed class OpenRequests(RequestMetrics metrics, int openMax)
     /// <summary>Counts a message to the client, and ends the request that it answers.</summary>
     public void Sending(byte[] message)
     {
-        metrics.Sent(message.Length);
+        metrics.Sent(User, message.Length);
         lock (_gate)
         {
             for (var i = 0; i < _open.Count; i++)
@@ -52,14 +58,14 @@ internal sealed class OpenRequests(RequestMetrics metrics, int openMax)
     {
         lock (_gate)
         {
-            _open.ForEach(request => metrics.Ended(result, request.Began));
+            _open.ForEach(request => metrics.Ended(User, result, request.Began));
             _open.Clear();
         }
     }
 
     private void End(int index, RequestResult result)
     {
-        metrics.Ended(result, _open[index].Began);
+        metrics.Ended(User, result, _open[index].Began);
         _open.RemoveAt(index);
     }
 }

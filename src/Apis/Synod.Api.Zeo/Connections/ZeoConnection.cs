@@ -56,8 +56,9 @@ internal sealed class ZeoConnection
     public ZeoConnection(ConnectionContext connection, ZeoApi api, ILogger log)
     {
         (_connection, _api, _log) = (connection, api, log);
-        Access = new DatabaseAccess(api.Clients.LoginOf(connection));
-        Requests = new OpenRequests(api.Clients.Requests, RequestsMax);
+        var login = api.Clients.LoginOf(connection);
+        Access = new DatabaseAccess(login);
+        Requests = new OpenRequests(api.Clients.Requests, login, RequestsMax);
         _channel = new ClientChannel(connection, api.Memory.Answers, api.Troubles, api.Time)
         {
             HoldsScarceInput = () => _arriving is { IsAwaited: true },
@@ -315,7 +316,7 @@ internal sealed class ZeoConnection
     /// <returns>False if the connection must be closed.</returns>
     private async ValueTask<bool> TryHandleAsync(byte[] message)
     {
-        _api.Clients.Requests.Received(ZeoMessage.LengthBytes + message.Length);
+        Requests.Received(ZeoMessage.LengthBytes + message.Length);
         if (_isGreeted)
         {
             return await Access.TryCatchUpAsync().ConfigureAwait(false) && IsStillOpen() && _calls.TryCall(message);

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Contracts;
 using Synod.Hosting;
 using Synod.Hosting.Serving;
+using Synod.Hosting.Usage.Space;
 using Synod.Objects;
 
 namespace Synod.Api.Zeo.Databases;
@@ -15,6 +16,8 @@ internal sealed class DatabaseView : IStoreView
     public static DatabaseView Instance { get; } = new();
 
     public string Page => "objects";
+
+    public ISpaceSource Space { get; } = new DatabaseSpace();
 
     public bool Shows(IStateMachine state) => state is ObjectDatabase;
 

@@ -62,7 +62,7 @@ internal sealed class RequestConnection(
         }
         var request = new Request(message, EnvelopeOf(message), this);
         received.Take(message.Length);
-        Metrics.Received(message.Length);
+        Metrics.Received(Caller.Name, message.Length);
         if (message.Problem is { } problem)
         {
             request.NotDone(message.IsProblemTemporary ? Reasons.Retry : Reasons.Limit, problem);

@@ -17,6 +17,9 @@ internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metri
 
     public RequestMetrics Metrics => metrics;
 
+    /// <summary>Its user is counted for the sent bytes; null for an anonymous client.</summary>
+    public ClientLogin? Login { get; init; }
+
     /// <summary>Reads until one side closes the connection.</summary>
     /// <param name="parser">Collects the messages.</param>
     /// <param name="take">Takes a message. The next one is read when it has ended.</param>
@@ -55,7 +58,7 @@ internal sealed class MessageChannel(ClientChannel channel, RequestMetrics metri
     /// <summary>Sends a message whose room the caller has checked. Any thread may call it.</summary>
     public void Send(ReadOnlySpan<byte> message)
     {
-        metrics.Sent(message.Length);
+        metrics.Sent(Login?.Caller.Name ?? "", message.Length);
         Outbox.Add(message);
         Outbox.Flush();
     }

@@ -88,7 +88,7 @@ internal sealed class Request(Message message, int envelopeFrames, RequestConnec
     /// <summary>Sends an answer.</summary>
     public void End(MessageWriter answer, RequestResult result = RequestResult.Ok)
     {
-        connection.Metrics.Ended(result, _began);
+        connection.Metrics.Ended(Caller.Name, result, _began);
         connection.Answer(answer.End(), message.Length);
     }
 

@@ -33,6 +33,9 @@ internal sealed class ConnectionUser(ClientLogin login, Authenticator users)
 
     public bool IsRequired => login.IsRequired;
 
+    /// <summary>It is empty without a login.</summary>
+    public string Name => login.Caller.Name;
+
     public AuditClient Client => login.Audit;
 
     /// <summary>Whether <see cref="TryLogInAsync"/> must precede the next request.</summary>

@@ -92,7 +92,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
 
     public void Send(ReadOnlySpan<byte> frames)
     {
-        _api.Clients.Requests.Sent(frames.Length);
+        _api.Clients.Requests.Sent(User.Name, frames.Length);
         Figures.CountSent(frames);
         if (frames.Length - Frames.LengthBytes > Math.Max(Frames.BytesMax, RequestBytesMax))
         {
@@ -181,7 +181,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
         if (_ended.Count > 0)
         {
             var arrivedAt = SystemClock.TimestampOf(_ended.ArrivedAt);
-            _api.Clients.Requests.Ended(_ended.Result, arrivedAt, _ended.Count);
+            _api.Clients.Requests.Ended(User.Name, _ended.Result, arrivedAt, _ended.Count);
             Figures.Traffic.CountLatency((long)Stopwatch.GetElapsedTime(arrivedAt).TotalMilliseconds, _ended.Count);
             _memory.Return(_ended.Bytes + (_ended.Count * RequestMemory.OverheadBytes));
             _ended = default;
@@ -312,7 +312,7 @@ internal sealed class ZooKeeperConnection : IClientPort, IDisposable
 
     private async ValueTask<bool> TryDeliverAsync(byte[] frames, bool isAuth)
     {
-        _api.Clients.Requests.Received(frames.Length);
+        _api.Clients.Requests.Received(User.Name, frames.Length);
         if (!await User.TryCatchUpAsync().ConfigureAwait(false))
         {
             return false;

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Synod.Contracts;
 using Synod.Hosting;
 using Synod.Hosting.Serving;
+using Synod.Hosting.Usage.Space;
 using Synod.ZooKeeper;
 
 namespace Synod.Api.ZooKeeper.Monitoring;
@@ -14,6 +15,8 @@ internal sealed class TreeView : IStoreView
     private const int RowsMax = 25;
 
     public string Page => "tree";
+
+    public ISpaceSource Space { get; } = new TreeSpace();
 
     public bool Shows(IStateMachine state) => TreeListing.IsTree(state);
 

@@ -43,6 +43,10 @@ internal readonly record struct AuditClient(AuditTrail? Trail, string Api, IPAdd
     public bool Record(string action, AuditObject subject, AuditResult result) =>
         Trail?.Record(this, action, subject, result) ?? false;
 
+    /// <summary>Like <see cref="Record"/>, for the deletion of a range.</summary>
+    public void RecordDeletion(string action, AuditObject subject, AuditResult result) =>
+        Trail?.Record(this, action, subject, result, AuditTrail.WaitingMaxForDeletions);
+
     public bool Denied(string action, AuditObject subject = default) => Record(action, subject, AuditResult.Denied);
 
     /// <summary>Runs an action that throws unless it is done.</summary>

@@ -5,8 +5,9 @@ using Synod.Node.Logging;
 namespace Synod.Hosting.Audit;
 
 /// <summary>
-/// Writes one line for each change of rights or members, each copy of the data, and each denied request. Any thread may
-/// call it. The thread pool writes the lines in their order, because a logger can block. See docs/operate/security.md.
+/// Writes one line for each change of rights or members, each copy of the data, each deletion of a range, and each denied
+/// request. Any thread may call it. The thread pool writes the lines in their order, because a logger can block. See
+/// docs/operate/security.md.
 /// </summary>
 internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
 {
@@ -23,6 +24,9 @@ internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
     /// <summary>The most lines that wait for the logger. Further ones are only counted.</summary>
     public const int WaitingMax = 8192;
 
+    /// <summary>Any user can delete ranges at any rate, so these lines leave room for the others.</summary>
+    public const int WaitingMaxForDeletions = WaitingMax / 2;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>A blocked logger must not keep a node from stopping.</summary>
@@ -37,14 +41,15 @@ internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
     private bool _isCounting;
 
     /// <summary>Returns false if the line is only counted.</summary>
-    public bool Record(in AuditClient client, string action, AuditObject subject, AuditResult result)
+    public bool Record(
+        in AuditClient client, string action, AuditObject subject, AuditResult result, int waitingMax = WaitingMax)
     {
         // A request can fail before its rights are checked. Without a limit, a stranger could displace the changes.
         var isDenial = result == AuditResult.Denied || (result == AuditResult.Failed && client.User.Length == 0);
         lock (_gate)
         {
             var isSuppressed = isDenial && (action == LoginAction ? ++_logins : ++_denials) > DenialsMax;
-            var isDropped = !isSuppressed && Volatile.Read(ref _waiting) >= WaitingMax;
+            var isDropped = !isSuppressed && Volatile.Read(ref _waiting) >= waitingMax;
             _dropped += isDropped ? 1 : 0;
             if (!_isCounting && (isDropped || isDenial))
             {

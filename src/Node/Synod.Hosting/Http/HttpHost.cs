@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -11,6 +12,7 @@ using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Serving;
 using Synod.Hosting.Threads;
+using Synod.Hosting.Usage.Load;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;
@@ -30,6 +32,7 @@ internal sealed class HttpHost : IAsyncDisposable
     private readonly ProcessMetrics _process;
     private readonly Meter _meter;
     private readonly ApiRequests _requests;
+    private readonly PageBuilder _scrapes;
     private readonly AdaptedLoggers _kestrelLoggers;
     private readonly SocketConnectionContextFactory _sockets;
     private readonly ClientListenerFactory _listeners;
@@ -74,6 +77,7 @@ internal sealed class HttpHost : IAsyncDisposable
         _process = new ProcessMetrics(MeterScope);
         _meter = Connections.CreateMeter(MeterScope);
         _requests = new ApiRequests(_meter);
+        _scrapes = NewPageBuilder();
     }
 
     /// <summary>Where APIs log.</summary>
@@ -97,6 +101,14 @@ internal sealed class HttpHost : IAsyncDisposable
     public IReadOnlyList<string> MetricsAddresses { get; private set; } = [];
 
     internal ClientConnections Connections { get; }
+
+    /// <summary>Where the APIs count their requests by user.</summary>
+    internal NodeLoad Load { get; init; } = new(TimeProvider.System);
+
+    /// <summary>
+    /// Whether a request to the client port gets the metrics that name users. Set it before the start.
+    /// </summary>
+    internal Func<HttpContext, ValueTask<bool>> MaySeeUsers { get; set; } = static _ => new(true);
 
     /// <summary>The addresses of all APIs, without those for monitoring. It is empty before the start.</summary>
     internal IReadOnlyList<ListenAddress> Listening { get; private set; } = [];
@@ -164,7 +176,6 @@ internal sealed class HttpHost : IAsyncDisposable
     /// </exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
-        var pages = Pages();
         var use = "clients";
         IReadOnlyList<string> urls =
         [
@@ -176,13 +187,17 @@ internal sealed class HttpHost : IAsyncDisposable
         {
             if (urls.Count > 0) // Kestrel without addresses would listen on port 5000.
             {
-                var application = new HttpApplication(_apis, pages) { HasDedicatedApis = _dedicated.Count > 0 };
+                var application = new HttpApplication(_apis, Pages(MaySeeUsers))
+                {
+                    HasDedicatedApis = _dedicated.Count > 0,
+                };
                 await _server.StartAsync(application, cancellationToken).ConfigureAwait(false);
                 Addresses = [.. _addresses.Select(static address => address.Url)];
             }
             if (_options.MetricsUrls.Count > 0)
             {
                 (use, urls) = ("metrics", _options.MetricsUrls);
+                var pages = Pages(maySeeUsers: static _ => new(true));
                 _metricsListener = new MetricsListener(urls, _options.Tls, pages, _kestrelLoggers);
                 await _metricsListener.StartAsync(cancellationToken).ConfigureAwait(false);
                 MetricsAddresses = _metricsListener.Addresses;
@@ -209,12 +224,15 @@ internal sealed class HttpHost : IAsyncDisposable
     /// </summary>
     public ValueTask DisposeAsync() => new(_stopped ??= StopAsync());
 
-    private Dictionary<string, PlainPage> Pages()
+    private Dictionary<string, PlainPage> Pages(Func<HttpContext, ValueTask<bool>> maySeeUsers)
     {
         var pages = new Dictionary<string, PlainPage>(NodePages, StringComparer.Ordinal)
         {
-            ["/metrics"] =
-                new MetricsPage(_metrics, _requests, _apis, NewPageBuilder()) { BeforeScrape = BeforeScrape },
+            ["/metrics"] = new MetricsPage(_metrics, _requests, Load, _apis, _scrapes)
+            {
+                BeforeScrape = BeforeScrape,
+                MaySeeUsers = maySeeUsers,
+            },
             ["/version"] = new VersionPage(_apis),
         };
         foreach (var (path, page) in _apis.SelectMany(api => api.Pages))

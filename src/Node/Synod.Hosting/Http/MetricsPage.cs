@@ -4,12 +4,14 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Serving;
+using Synod.Hosting.Usage.Load;
 
 namespace Synod.Hosting.Http;
 
 /// <summary><c>/metrics</c>, in the text format of Prometheus.</summary>
 internal sealed class MetricsPage(
-    MetricsCollector collector, ApiRequests requests, IReadOnlyList<IHttpApi> apis, PageBuilder builder) : PlainPage
+    MetricsCollector collector, ApiRequests requests, NodeLoad load, IReadOnlyList<IHttpApi> apis, PageBuilder builder)
+    : PlainPage
 {
     private const string Gzip = "gzip";
 
@@ -19,10 +21,15 @@ internal sealed class MetricsPage(
     /// <inheritdoc cref="HttpHost.BeforeScrape"/>
     public required Func<Task> BeforeScrape { get; init; }
 
+    /// <summary>Whether a request gets the metrics that name users.</summary>
+    public required Func<HttpContext, ValueTask<bool>> MaySeeUsers { get; init; }
+
     /// <inheritdoc/>
     public override async Task ServeAsync(HttpContext http)
     {
-        if (await builder.BuildOrRefuseAsync(http, BeforeScrape, Build).ConfigureAwait(false) is not { } bytes)
+        var withUsers = await MaySeeUsers(http).ConfigureAwait(false);
+        var bytes = await builder.BuildOrRefuseAsync(http, BeforeScrape, () => Build(withUsers)).ConfigureAwait(false);
+        if (bytes is null)
         {
             return;
         }
@@ -35,11 +42,15 @@ internal sealed class MetricsPage(
         await Write(http, StatusCodes.Status200OK, PrometheusText.ContentType, bytes).ConfigureAwait(false);
     }
 
-    private byte[] Build()
+    private byte[] Build(bool withUsers)
     {
         var text = new StringBuilder();
         collector.WriteTo(text);
         requests.Durations.WriteTo(text);
+        if (withUsers)
+        {
+            load.WriteMetrics(text);
+        }
         foreach (var api in apis)
         {
             api.WriteMetrics(text);

@@ -9,6 +9,7 @@ using Synod.Engine.Membership;
 using Synod.Hosting.Certificates;
 using Synod.Hosting.Http;
 using Synod.Hosting.Logging;
+using Synod.Hosting.Usage.Load;
 using Synod.Node.Machines;
 using Synod.Node.Settings;
 using Synod.Paxos;
@@ -32,6 +33,8 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
 
     public required TrustExchange Trust { get; init; }
 
+    public required NodeLoad Load { get; init; }
+
     /// <summary>Connects the node with others in the same process; null for connections over the network.</summary>
     public required MemoryNetwork? InMemory { get; init; }
 
@@ -54,7 +57,11 @@ internal sealed class LocalNetwork(NodeSettings settings, ILoggerFactory loggers
 
     public IMemberLinks OpenLinks(LinkSettings links) => new PeerLinks(
         settings,
-        links with { AnswerInquiry = asked => Trust.Answer(links.Record, asked) ?? links.AnswerInquiry(asked) },
+        links with
+        {
+            AnswerInquiry = asked => Trust.Answer(links.Record, asked) ?? LoadExchange.Answer(Load, links.Record, asked)
+                ?? links.AnswerInquiry(asked),
+        },
         settings.Discovery is null ? loggers : new AdaptedLoggers(loggers) { LevelOf = LevelWithDiscovery })
     {
         Tls = Tls,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Synod.Contracts;
 using Synod.Hosting.Metrics;
+using Synod.Hosting.Usage.Load;
 
 namespace Synod.Hosting.Serving;
 
@@ -51,6 +52,8 @@ internal sealed class RequestMetrics : IRequestCounts
 
     internal LimitRefusals Refusals { get; set; } = new();
 
+    internal UserRequests Users { get; set; } = new(TimeProvider.System);
+
     /// <summary>Creates a histogram with the buckets that all APIs share.</summary>
     public static DurationHistogram CreateHistogram() => new(MetricFamily.BucketBounds);
 
@@ -58,21 +61,31 @@ internal sealed class RequestMetrics : IRequestCounts
     public long CountOf(RequestResult result) => Interlocked.Read(ref _results[(int)result]);
 
     /// <summary>Counts requests that end now.</summary>
+    /// <param name="user">The verified name of their user, or empty.</param>
     /// <param name="result">Their result.</param>
     /// <param name="began">The <see cref="Stopwatch.GetTimestamp"/> of their arrival.</param>
     /// <param name="count">Their number.</param>
-    public void Ended(RequestResult result, long began, int count = 1)
+    public void Ended(string user, RequestResult result, long began, int count = 1)
     {
         if (count > 0)
         {
             Durations.Record(Stopwatch.GetElapsedTime(began), count);
             Interlocked.Add(ref _results[(int)result], count);
+            Users.Of(user).AddRequests(count);
         }
     }
 
     /// <summary>Adds to <see cref="ReceivedBytes"/>.</summary>
-    public void Received(long bytes) => Interlocked.Add(ref _receivedBytes, bytes);
+    public void Received(string user, long bytes)
+    {
+        Interlocked.Add(ref _receivedBytes, bytes);
+        Users.Of(user).AddReceived(bytes);
+    }
 
     /// <summary>Adds to <see cref="SentBytes"/>.</summary>
-    public void Sent(long bytes) => Interlocked.Add(ref _sentBytes, bytes);
+    public void Sent(string user, long bytes)
+    {
+        Interlocked.Add(ref _sentBytes, bytes);
+        Users.Of(user).AddSent(bytes);
+    }
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Synod.Hosting;
 using Synod.Hosting.Http;
+using Synod.Hosting.Usage;
 
 namespace Synod.WebConsole;
 
@@ -46,6 +47,7 @@ internal sealed class ApplicationConsole(SynodNode node)
         var isPage = path == "/" || path.StartsWith("/console/", StringComparison.Ordinal);
         return (isCall ? apis.TryServe(ExchangeOf(http, path))
             : isPage ? apis.Console.TryServe(ExchangeOf(http, path))
+            : UsagePages.Serves(path) ? apis.ConsoleUsage.TryServe(ExchangeOf(http, path))
             : null) ?? PlainPage.NotFound(http);
     }
 

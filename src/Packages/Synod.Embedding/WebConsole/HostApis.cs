@@ -7,13 +7,15 @@ using Synod.Api.Console.Files;
 using Synod.Hosting;
 using Synod.Hosting.Audit;
 using Synod.Hosting.Http;
+using Synod.Hosting.Usage;
+using Synod.Hosting.Usage.Space;
 using Synod.RowAccess;
 
 namespace Synod.WebConsole;
 
 /// <summary>
-/// The APIs of an embedded node. Its <c>ClientUrl</c> has etcd's API, backups and rows. The console is served only
-/// through the application.
+/// The APIs of an embedded node. Its <c>ClientUrl</c> has etcd's API, backups, rows and the usage. The console is
+/// served only through the application.
 /// </summary>
 internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node) : IHttpApi
 {
@@ -28,10 +30,16 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
     private readonly ConsoleAccess _access = new(new("console") { Authenticator = hosted.Authenticator }, []);
     private readonly PageLimit _limit = new();
     private readonly RowApi _rows = new(node);
+    private readonly UsagePages _usage = UsageOf(
+        hosted, node.Options.AllowDataAccess ? SourcesOf(node) : [new KeysSpace(), new ClosedSpace(SpaceStores.Rows)], []);
+
     private volatile bool _isStopped;
 
     /// <summary>Every host name is allowed, because the application decides which ones it serves.</summary>
     public ConsoleApi Console { get; } = new(hosted, s_files, ["*"]) { Views = [.. node.Options.StoreViews] };
+
+    /// <summary>The usage for the console.</summary>
+    public UsagePages ConsoleUsage { get; } = UsageOf(hosted, SourcesOf(node), ["*"]);
 
     public bool IsStopped => _isStopped;
 
@@ -44,7 +52,7 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
         var request when BackupPage.Serves(request) => _limit.ServeAsync(exchange.Http, ServeBackupAsync),
         { Path.Value: { } path } when path.StartsWith(RowsPath, StringComparison.Ordinal) =>
             _limit.ServeAsync(exchange.Http, ServeRowsAsync),
-        _ => null,
+        _ => _usage.TryServe(exchange),
     };
 
     /// <summary>Serves the console's editor of rows, for a request that the application has authorized.</summary>
@@ -63,7 +71,18 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
     {
         _isStopped = true;
         await Console.DisposeAsync().ConfigureAwait(false);
+        await ConsoleUsage.DisposeAsync().ConfigureAwait(false);
+        await _usage.DisposeAsync().ConfigureAwait(false);
         await etcd.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private static ISpaceSource[] SourcesOf(SynodNode node) =>
+        [.. SpaceStores.SourcesWith(node.Options.StoreViews), new RegisterSpace(mark: [], database: 0)];
+
+    private static UsagePages UsageOf(HostedNode hosted, ISpaceSource[] sources, string[] origins)
+    {
+        var access = new ConsoleAccess(new("console") { Authenticator = hosted.Authenticator }, origins);
+        return new UsagePages(hosted, sources, (http, serve) => access.ServeAsync(http, (_, caller) => serve(caller)));
     }
 
     private Task ServeBackupAsync(HttpContext http)

@@ -46,6 +46,13 @@ internal sealed class KeySet
     public bool HasAnyWith(byte[] prefix) => Covers(new KeyInterval(prefix, default))
         || _parts.Exists(part => part.First.AsSpan().StartsWith(prefix));
 
+    /// <summary>The keys of the set that begin with a prefix, in key order.</summary>
+    public IEnumerable<NameRange> With(byte[] prefix) =>
+        from part in _parts
+        let first = part.First.AsSpan().SequenceCompareTo(prefix) > 0 ? part.First : prefix
+        where first.StartsWith(prefix) && (part.End is null || EndsBefore(first, part.End))
+        select new NameRange(prefix, first, part.End is { } end && end.StartsWith(prefix) ? end : null);
+
     private static bool EndsBefore(byte[]? end, ReadOnlySpan<byte> key) =>
         end is not null && key.SequenceCompareTo(end) > 0;
 

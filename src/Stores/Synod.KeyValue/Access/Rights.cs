@@ -87,6 +87,10 @@ internal sealed class Rights
     public bool MayUseAnyWith(GrantStore store, byte[] prefix) =>
         IsRoot || _stores[(int)store].Readable.HasAnyWith(prefix) || _stores[(int)store].Writable.HasAnyWith(prefix);
 
+    /// <summary>The names of a store that begin with a prefix and that the caller may read, in their order.</summary>
+    public IEnumerable<NameRange> ReadableWith(GrantStore store, byte[] prefix) =>
+        IsRoot ? [NameRange.Of(prefix)] : _stores[(int)store].Readable.With(prefix);
+
     /// <summary>Whether the caller may see a lease with its keys: it may read all of them.</summary>
     public bool MayReadLease(long id, OrderedStore store) =>
         MayReadAll || (IsUser && store.AreKeysOfLeaseIn(id, _readable));

@@ -5,6 +5,7 @@ using Synod.Registers.Contents;
 using Synod.Registers.Copies;
 using Synod.Registers.Deletion;
 using Synod.Registers.Expiry;
+using Synod.Registers.Requests;
 using Synod.Registers.Scans;
 using Synod.Registers.Storage;
 using Synod.Registers.Transactions;
@@ -208,6 +209,9 @@ internal sealed class RegisterAcceptor(
 
     /// <summary>The record after which all states are durable.</summary>
     public ulong NewestRecord => records.LastRecord + (records.HasOpenRecord ? 1UL : 0);
+
+    /// <inheritdoc cref="VisitRequest.Run"/>
+    public byte[]? Run(VisitRequest visit) => visit.Run(table);
 
     /// <summary>Lists accepted registers in the order of their keys.</summary>
     /// <param name="prefix">All keys begin with it.</param>

@@ -146,6 +146,9 @@ internal sealed class RegisterActor
             case TraceRequest trace:
                 _context.Transactions.Traces.Add(_context, trace);
                 break;
+            case VisitRequest visit:
+                _context.Inbox.End(visit, _context.Acceptor.Run(visit));
+                break;
             case ScanRequest { Shortcut: not null } scan:
                 _scans.OfCopy.Add(scan);
                 break;

@@ -94,6 +94,13 @@ internal sealed class RequestInbox(RegisterOptions options, Action wake)
         request.Done(keys, next);
     }
 
+    /// <summary>Ends a visit.</summary>
+    public void End(VisitRequest request, byte[]? next)
+    {
+        Leave(request);
+        request.Done(next);
+    }
+
     /// <summary>Ends a step of a trace.</summary>
     public void End(TraceRequest request, IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {

@@ -57,14 +57,11 @@ internal sealed class TreeScope
         return null;
     }
 
-    private static bool Contains(ReadOnlySpan<byte> root, ReadOnlySpan<byte> path) =>
-        Paths.IsRoot(root) || (path.StartsWith(root) && path[root.Length..] is [] or [Paths.Separator, ..]);
-
     private static bool IsIn(byte[][] roots, ReadOnlySpan<byte> path)
     {
         foreach (var root in roots)
         {
-            if (Contains(root, path))
+            if (Paths.IsWithin(path, root))
             {
                 return true;
             }
@@ -76,7 +73,7 @@ internal sealed class TreeScope
     {
         foreach (var root in roots)
         {
-            if (!path.IsEmpty && Contains(path, root))
+            if (!path.IsEmpty && Paths.IsWithin(root, path))
             {
                 return true;
             }

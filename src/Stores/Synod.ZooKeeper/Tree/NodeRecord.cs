@@ -31,6 +31,17 @@ internal static class NodeRecord
         }
     }
 
+    /// <inheritdoc cref="StoredNode.Peek"/>
+    public static int Peek(byte[] record, out ReadOnlySpan<byte> acl)
+    {
+        var reader = new JuteReader(record);
+        reader.Take(ReadInt(ref reader));
+        var data = reader.Take(Math.Max(0, ReadInt(ref reader) - 1));
+        var aclBytes = ReadInt(ref reader);
+        acl = aclBytes == 0 ? Acls.Open : record.AsSpan(record.Length - reader.Rest.Length, aclBytes);
+        return data.Length;
+    }
+
     /// <param name="reader">Is bad afterwards if the record is malformed.</param>
     /// <param name="nodes">Shares the ACL.</param>
     public static Znode Read(ref JuteReader reader, NodeTable nodes)

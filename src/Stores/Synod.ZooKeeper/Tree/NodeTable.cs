@@ -35,6 +35,9 @@ internal sealed class NodeTable
 
     public int Count => _places.Set.Count;
 
+    /// <summary>The number after the last place.</summary>
+    public int PlacesEnd => _nodes.Count;
+
     public int Ephemerals => _ephemerals.Count;
 
     public long Bytes { get; private set; }
@@ -57,6 +60,11 @@ internal sealed class NodeTable
     /// <summary>Like <see cref="Find"/>, but null for a short leaf, which would have to be unpacked.</summary>
     public Znode? FindLarge(ReadOnlySpan<byte> path) =>
         _places.TryGetValue(path, out var place) ? _nodes[place].Large : null;
+
+    /// <summary>A node keeps its place until it is deleted. A place can be empty.</summary>
+    public StoredNode At(int place) => _nodes[place];
+
+    public int ParentAt(int place) => _links[place].Parent;
 
     /// <summary>All nodes as they are now, with gaps.</summary>
     public StoredNode[] Copy() => [.. _nodes];

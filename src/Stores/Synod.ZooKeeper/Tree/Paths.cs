@@ -24,6 +24,10 @@ internal static class Paths
 
     public static bool IsBelowQuota(ReadOnlySpan<byte> path) => path.StartsWith("/zookeeper/quota/"u8);
 
+    /// <summary>Whether a node is the root of a subtree, or lies below it.</summary>
+    public static bool IsWithin(ReadOnlySpan<byte> path, ReadOnlySpan<byte> root) =>
+        IsRoot(root) || (path.StartsWith(root) && path[root.Length..] is [] or [Separator, ..]);
+
     /// <summary>Whether ZooKeeper looks for the parent before it checks the rest of the path.</summary>
     public static bool HasParent(ReadOnlySpan<byte> path) => path.Contains(Separator) && !path.Contains((byte)0);
 

@@ -44,6 +44,17 @@ internal readonly struct StoredNode
         return NodeRecord.Read(ref reader, nodes);
     }
 
+    /// <summary>Returns the length of the data, without unpacking the node.</summary>
+    public int Peek(out ReadOnlySpan<byte> acl)
+    {
+        if (_node is Znode node)
+        {
+            acl = node.Acl;
+            return node.Data?.Length ?? 0;
+        }
+        return NodeRecord.Peek((byte[])_node!, out acl);
+    }
+
     public void WriteRecord(ByteWriter into)
     {
         if (_node is Znode node)

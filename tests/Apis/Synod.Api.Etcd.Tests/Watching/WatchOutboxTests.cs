@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Synod.Api.Etcd.Hosting;
-using Synod.Api.Etcd.Metrics;
 using Synod.Api.Etcd.Watching;
 
 namespace Synod.Api.Etcd.Tests;
@@ -19,7 +18,7 @@ public sealed class WatchOutboxTests
         frame.Append(new byte[bytes]);
         outbox.Post(frame);
         await Assert.ThrowsAsync<ConnectionAbortedException>(() => outbox.WriteAllAsync(
-            new ResponseBodyTests.CancelledBody(), new MessageMeter(), static () => { }, default));
+            new ResponseBodyTests.CancelledBody(), static _ => { }, static () => { }, default));
         Assert.Equal(1_000_000, budget.FreeBytes);
     }
 
@@ -35,7 +34,7 @@ public sealed class WatchOutboxTests
         var frame = new PooledBuffer(budget);
         frame.Append(new byte[1000]);
         outbox.Post(frame);
-        var writing = outbox.WriteAllAsync(pipe.Writer, new MessageMeter(), static () => { }, gone.Token);
+        var writing = outbox.WriteAllAsync(pipe.Writer, static _ => { }, static () => { }, gone.Token);
         await pipe.Reader.ReadAsync(); // The write has started, and the client reads no further.
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
