@@ -14,6 +14,7 @@ internal static class FuzzTargets
         new SubjectTarget(), new PlanTarget(), new CheckPageTarget(),
         new LinkTarget(), new LogTarget(), new RegistersTarget(), new ChunksTarget(), new PaxosCodecTarget(),
         new SharesTarget(isVoter: true), new SharesTarget(isVoter: false), new RegisterCallsTarget(),
+        new LoadTarget(),
     ];
 
     public static FuzzTarget? Find(string name) => All.FirstOrDefault(target => target.Name == name);

@@ -74,7 +74,10 @@ internal static class HostedApis
         http.NodePages["/drain"] = new DrainPage(life, new("console") { Authenticator = hosted.Authenticator });
         var scrapers = new ClientContext("console") { Authenticator = hosted.Authenticator };
         http.MaySeeUsers = async request =>
-            hosted.Authenticator.Access.RightsOf(await scrapers.CallerOfPageAsync(request).ConfigureAwait(false)).IsRoot;
+        {
+            var caller = await scrapers.CallerOfPageAsync(request).ConfigureAwait(false);
+            return hosted.Authenticator.Access.RightsOf(caller).IsRoot;
+        };
         tls.Measure(http.MeterScope, hosted.Authenticator);
         foreach (var create in options.HttpApis)
         {

@@ -13,7 +13,7 @@ internal delegate void NodeSizeVisitor(ReadOnlySpan<byte> path, int dataBytes, b
 /// </summary>
 /// <param name="subtrees">The paths of the subtrees that the caller may read.</param>
 /// <param name="prefix">Only nodes count whose path, followed by a slash, begins with it.</param>
-/// <param name="isRoot">Whether no ACL counts. Otherwise it visits only what a client finds without an identity.</param>
+/// <param name="isRoot">Whether no ACL counts. Otherwise it visits only what any client finds.</param>
 /// <param name="visit">Gets the nodes.</param>
 internal sealed class TreeSizes(IEnumerable<string> subtrees, byte[] prefix, bool isRoot, NodeSizeVisitor visit)
 {
@@ -48,7 +48,7 @@ internal sealed class TreeSizes(IEnumerable<string> subtrees, byte[] prefix, boo
         return _place >= nodes.PlacesEnd;
     }
 
-    /// <summary>Whether anyone may read the node and its ancestors in the subtree. A protected one hides its children.</summary>
+    /// <summary>Whether anyone may read the node, and its ancestors in the subtree, which list its name.</summary>
     private static bool IsOpen(NodeTable nodes, int place, byte[] subtree, ref int steps)
     {
         for (; ; place = nodes.ParentAt(place), steps--)

@@ -8,10 +8,10 @@ internal static class Columns
     /// <summary>Pads each cell to the width of its column. A row can lack its last cells.</summary>
     public static IEnumerable<string> Align(IReadOnlyList<string[]> rows)
     {
-        return rows.Select(row => string.Join("  ", row.Select(Pad)).TrimEnd());
-
-        string Pad(string cell, int column) =>
-            cell.PadRight(rows.Max(row => row.ElementAtOrDefault(column)?.Length ?? 0));
+        var widths = rows.SelectMany(static row => row.Index())
+            .AggregateBy(static cell => cell.Index, 0, static (width, cell) => Math.Max(width, cell.Item.Length))
+            .ToDictionary();
+        return rows.Select(row => string.Join("  ", row.Select((cell, i) => cell.PadRight(widths[i]))).TrimEnd());
     }
 
     public static string SizeText(long bytes)

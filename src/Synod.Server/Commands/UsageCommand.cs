@@ -23,9 +23,9 @@ internal static class UsageCommand
         var json = ClientCommands.Json();
         var command = new Command(
             "usage",
-            "Show who takes the room and who makes the load: the largest prefixes, buckets, subtrees and tables, and\n" +
-            "the recent requests of all members by user and protocol. Name a part to see the level below it. A user\n" +
-            "without the role root sees only its own data and requests.\n\n" +
+            "Show who takes the room and who makes the load: the largest prefixes, buckets, subtrees and tables,\n" +
+            "and the recent requests of all members by user and protocol. Name a part to see the level below it.\n" +
+            "A user without the role root sees only its own data and requests.\n\n" +
             "  synod usage\n  synod usage --prefix shop/\n  synod usage --requests --seconds 300 --json")
         {
             prefix, bucket, tree, rows, requests, top, seconds, json,
@@ -70,14 +70,20 @@ internal static class UsageCommand
     }
 
     /// <summary>Otherwise the bucket <c>shop</c> would include <c>shop2</c>.</summary>
-    private static string WithFirstSlash(string name) => name.Contains('/', StringComparison.Ordinal) ? name : $"{name}/";
+    private static string WithFirstSlash(string name) =>
+        name.Contains('/', StringComparison.Ordinal) ? name : $"{name}/";
 
     private static Option<string> Part(string name, string value, string what) =>
         new(name) { HelpName = value, Description = $"Show the parts of {what}." };
 
     private static Option<int> Number(string name, string description, int usual, int least, int most)
     {
-        var option = new Option<int>(name) { HelpName = "n", Description = description, DefaultValueFactory = _ => usual };
+        var option = new Option<int>(name)
+        {
+            HelpName = "n",
+            Description = description,
+            DefaultValueFactory = _ => usual,
+        };
         ClientCommands.Bound(option, value => value >= least && value <= most, $"must be from {least} to {most}");
         return option;
     }

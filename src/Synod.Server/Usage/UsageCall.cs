@@ -12,7 +12,7 @@ namespace Synod.Server.Usage;
 /// <summary>The data below a prefix. Without a store, these are the keys of etcd and of Redis.</summary>
 internal sealed record UsagePart(string? Store, string Prefix);
 
-/// <summary>Gets the usage from the first endpoint that has it. Each failure is an <see cref="EtcdException"/>.</summary>
+/// <summary>Asks the first endpoint that has the usage. Each failure is an <see cref="EtcdException"/>.</summary>
 internal sealed class UsageCall(
     IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, EndpointCheck check)
 {
@@ -60,8 +60,8 @@ internal sealed class UsageCall(
                 failures.Add(e);
             }
         }
-        throw new EtcdException(
-            StatusCode.Unavailable, RequestOutcome.NotDone, string.Join("; ", failures.Select(FailureText.Of).Distinct()));
+        var reasons = string.Join("; ", failures.Select(FailureText.Of).Distinct());
+        throw new EtcdException(StatusCode.Unavailable, RequestOutcome.NotDone, reasons);
     }
 
     private async Task<T> GetAsync<T>(Uri endpoint, string path, JsonTypeInfo<T> type, CancellationToken cancellation)

@@ -104,6 +104,19 @@ public sealed class AuditTrailTests : IDisposable
         Assert.EndsWith($"action=dropped object=lines:{lost} result=unknown", _log.All.Last());
     }
 
+    [Fact]
+    public void A_flood_of_deletions_leaves_room_for_a_change_of_rights()
+    {
+        _log.Open.Reset();
+        for (var i = 0; i < AuditTrail.WaitingMax + 100; i++)
+        {
+            _alice.RecordDeletion("DeleteRange", default, AuditResult.Done);
+        }
+        var isRecorded = _alice.Record("AuthDisable", default, AuditResult.Done);
+        _log.Open.Set();
+        Assert.True(isRecorded);
+    }
+
     [Theory]
     [InlineData(Failure.TimedOut, "Unknown")]
     [InlineData(Failure.Stopped, "Unknown")]

@@ -58,7 +58,7 @@ public sealed class ConsoleTests : IAsyncLifetime
     [Fact]
     public async Task Only_the_policy_of_the_application_admits_a_user()
     {
-        string[] paths = ["", "console/main.js", "console/status"];
+        string[] paths = ["", "console/main.js", "console/status", "usage/space", "usage/load"];
         foreach (var (role, status) in new[] { (null, 401), ("customer", 403), ("admin", 200) })
         {
             await LogInAsync(role);

@@ -228,6 +228,7 @@ internal sealed class ZeoPort(int number) : ClientPort("ZEO", number, "\u0002\u0
 internal sealed class ZooKeeperPort(int number) : ClientPort("ZooKeeper", number, "xid!.{8}\u00FF{3}.")
 {
     private const string Xid = "xid!";
+    private const int AllPermissions = 31;
 
     public override string FullText => "\u00FF\u00FF\u00FF\u0083";
 
@@ -239,6 +240,15 @@ internal sealed class ZooKeeperPort(int number) : ClientPort("ZooKeeper", number
     public static Step CloseSession { get; } = new(Sized([.. Bytes(Xid), .. Int(-11)]), Xid);
 
     public override Step[] Write(int key, int valueBytes) => [new(Request(1, key, Node(valueBytes, mode: 0)), Xid)];
+
+    /// <summary>Creates a node with the permissions for anyone.</summary>
+    public static Step Create(string path, int valueBytes, int permissions = AllPermissions) => new(
+        Sized([.. Bytes(Xid), .. Int(1), .. Sized(Bytes(path)), .. Node(valueBytes, mode: 0, permissions)]), Xid);
+
+    /// <summary>Its answer has the xid -4.</summary>
+    public static Step LogIn(string credentials) => new(
+        Sized([.. Int(-4), .. Int(100), .. Int(0), .. Sized(Bytes("digest")), .. Sized(Bytes(credentials))]),
+        "\u00FF\u00FF\u00FF\u00FC");
 
     /// <summary>One multi that creates ephemeral nodes.</summary>
     public static Step CreateEphemerals(int firstKey, int count) => new(
@@ -253,10 +263,10 @@ internal sealed class ZooKeeperPort(int number) : ClientPort("ZooKeeper", number
 
     public override Step[] Delete(int key) => [new(Request(2, key, Int(-1)), Xid)];
 
-    private static byte[] Node(int valueBytes, int mode) =>
+    private static byte[] Node(int valueBytes, int mode, int permissions = AllPermissions) =>
     [
-        .. Sized(Value(valueBytes)), .. Int(1), .. Int(31), .. Sized(Bytes("world")), .. Sized(Bytes("anyone")),
-        .. Int(mode),
+        .. Sized(Value(valueBytes)), .. Int(1), .. Int(permissions), .. Sized(Bytes("world")),
+        .. Sized(Bytes("anyone")), .. Int(mode),
     ];
 
     private static byte[] Request(int op, int key, byte[] rest) =>

@@ -14,7 +14,7 @@ internal static partial class MetricTables
         ("Health", "^synod_(node|alarms|apply|backup|clock|groups|store_weakened)"),
         ("Disk", "^synod_(disk|journal|snapshot|damaged)"),
         ("Peers", "^synod_(peer|dropped|malformed|strange)"),
-        ("Clients", "^synod_(api|tls|auth|long|zeromq)"),
+        ("Clients", "^synod_(api|user|tls|auth|long|zeromq)"),
         ("Keys", "^synod_(store|leases)"),
         ("Redis", "^synod_register"),
         ("S3", "^synod_blobs"),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Synod.Api.Zeo.Tests;
 using Synod.Hosting;
@@ -35,9 +36,11 @@ internal sealed class NodeWithApis(NodeHostOptions options, NodeHost host) : IAs
     }
 
     /// <summary>Starts a node, and waits for <c>/readyz</c>.</summary>
-    public static async Task<NodeWithApis> StartAsync(NodeHostOptions options, CancellationToken deadline)
+    public static async Task<NodeWithApis> StartAsync(
+        NodeHostOptions options, CancellationToken deadline, ILoggerFactory? loggers = null)
     {
-        var node = new NodeWithApis(options, await NodeHost.StartAsync(options, NullLoggerFactory.Instance, deadline));
+        var node = new NodeWithApis(
+            options, await NodeHost.StartAsync(options, loggers ?? NullLoggerFactory.Instance, deadline));
         while (await Record.ExceptionAsync(() => node.GetAsync("/readyz")) is not null)
         {
             await Task.Delay(20, deadline);

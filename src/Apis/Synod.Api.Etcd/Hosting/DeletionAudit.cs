@@ -18,9 +18,11 @@ internal static class DeletionAudit
     {
         if (outcome is ErrorOutcome { Uncopied: null } refused)
         {
-            // Only the answer is missing if its copies were too large.
-            var isDone = refused.Error == StoreError.DoneWithoutAnswer;
-            Record(client, command, isDone ? AuditResult.Done : CallAudit.ResultOf(StoreErrors.StatusOf(refused.Error)));
+            // Without the answer, the branch that has run is not known.
+            var result = refused.Error == StoreError.DoneWithoutAnswer
+                ? AuditResult.Unknown
+                : CallAudit.ResultOf(StoreErrors.StatusOf(refused.Error));
+            Record(client, command, result);
             return;
         }
         var reader = new CommandReader(command);

@@ -43,7 +43,7 @@ internal sealed class TreeSpace : ISpaceSource
         }
         if (level.IsOverfull)
         {
-            survey.Misses($"This level of the tree has more than {SubtreesMax} subtrees, so some count only in its sum.");
+            survey.Misses($"This level has more than {SubtreesMax} subtrees, so some count only in its sum.");
         }
         return level.End();
     }

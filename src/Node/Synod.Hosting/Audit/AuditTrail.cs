@@ -5,9 +5,9 @@ using Synod.Node.Logging;
 namespace Synod.Hosting.Audit;
 
 /// <summary>
-/// Writes one line for each change of rights or members, each copy of the data, each deletion of a range, and each denied
-/// request. Any thread may call it. The thread pool writes the lines in their order, because a logger can block. See
-/// docs/operate/security.md.
+/// Writes one line for each change of rights or members, each copy of the data, each deletion of a range, and each
+/// denied request. Any thread may call it. The thread pool writes the lines in their order, because a logger can block.
+/// See docs/operate/security.md.
 /// </summary>
 internal sealed class AuditTrail(ILogger log, TimeProvider time) : IDisposable
 {

@@ -76,7 +76,7 @@ internal sealed class UsagePages(HostedNode node, IReadOnlyList<ISpaceSource> so
         PlainPage.Write(
             http, status, PlainPage.Json, JsonSerializer.Serialize(new(why), UsageJson.Default.UsageProblem));
 
-    /// <summary>The headers leave before the work, so that a client can tell a long walk from a silent member.</summary>
+    /// <summary>The headers leave first, so that a client can tell a long walk from a silent member.</summary>
     private static async Task AnswerAsync<T>(HttpContext http, RateLimiter limiter, Func<Task<T>> report)
     {
         try

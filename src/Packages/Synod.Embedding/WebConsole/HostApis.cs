@@ -31,7 +31,8 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
     private readonly PageLimit _limit = new();
     private readonly RowApi _rows = new(node);
     private readonly UsagePages _usage = UsageOf(
-        hosted, node.Options.AllowDataAccess ? SourcesOf(node) : [new KeysSpace(), new ClosedSpace(SpaceStores.Rows)], []);
+        hosted, node.Options.AllowDataAccess ? SourcesOf(node) : [new KeysSpace(), new ClosedSpace(SpaceStores.Rows)],
+        origins: []);
 
     private volatile bool _isStopped;
 

@@ -18,7 +18,7 @@ internal sealed class SizeWalk(NameRange range, SizeVisitor visit)
 {
     private byte[] _nextKey = range.First;
 
-    /// <summary>The next version of that key, if a slice has ended within its history. One key can have millions.</summary>
+    /// <summary>The next version of that key, if a slice has ended within its history.</summary>
     private (KeySpace Space, uint Number, long Revision)? _within;
 
     /// <returns>Whether the walk has ended.</returns>

@@ -46,7 +46,7 @@ internal static class LoadMessages
         return !reader.IsBad && question.Seconds is > 0 and <= RequestHistory.SecondsMax ? question : null;
     }
 
-    /// <summary>The rows that do not fit into an inquiry are those with the fewest requests. They lose their user.</summary>
+    /// <summary>If the rows do not fit into an inquiry, those with the fewest requests lose their user.</summary>
     public static byte[] Write(IEnumerable<LoadRow> rows)
     {
         var writer = new ByteWriter();

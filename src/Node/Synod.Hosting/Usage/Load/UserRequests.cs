@@ -60,15 +60,16 @@ internal sealed class UserRequests
         }
     }
 
-    /// <summary>The users that had traffic in the last seconds. The user null stands for those beyond the limit.</summary>
+    /// <summary>The users with traffic in the last seconds. The user null stands for those beyond the limit.</summary>
     public List<(string? User, Traffic Traffic)> Recent(int seconds)
     {
         lock (_gate)
         {
             var now = Now;
+            var start = now - TimeSpan.FromSeconds(seconds);
             return
             [
-                .. All.Select(each => (each.User, Traffic: each.History.Since(now - TimeSpan.FromSeconds(seconds), now)))
+                .. All.Select(each => (each.User, Traffic: each.History.Since(start, now)))
                     .Where(static each => each.Traffic != default),
             ];
         }

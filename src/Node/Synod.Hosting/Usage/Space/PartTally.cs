@@ -23,7 +23,9 @@ internal readonly record struct Amount(long Bytes, long HistoryBytes, long Count
 internal sealed class PartTally(PartRule rule, int top)
 {
     /// <summary>The smallest comes first. Of equal ones, that is the later one.</summary>
-    private readonly PriorityQueue<(byte[] Name, bool IsGroup, Amount Amount), (long Bytes, long Rank)> _largest = new();
+    private readonly PriorityQueue<(byte[] Name, bool IsGroup, Amount Amount), (long Bytes, long Rank)> _largest =
+        new();
+
     private readonly byte[] _name = new byte[rule.NameBytesMax];
 
     private Amount _total;
