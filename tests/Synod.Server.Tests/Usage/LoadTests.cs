@@ -51,7 +51,9 @@ public sealed class LoadTests : UsageTest
 
         await SendAsync(redis, [new(Bytes("AUTH shop secret\r\n"), "+OK"), .. redis.Write(1, 5000), redis.Read(1)]);
         await SendAsync(tree, [ZooKeeperPort.LogIn("shop:secret"), .. tree.Write(1, 5000), tree.Read(1)]);
-        await SendAsync(redis, new Step(Bytes("AUTH guessed wrong\r\n"), "WRONGPASS"));
+        Assert.StartsWith(
+            "-WRONGPASS", await PortClient.RunAsync(redis, [new(Bytes("AUTH guessed wrong\r\n"), "+OK")], default),
+            StringComparison.Ordinal);
 
         await UntilAsync(async () => (await LoadAsync()).Rows.Count(static row =>
             row is { User: "shop", Requests: >= 2, ReceivedBytes: > 5000, SentBytes: > 5000 }) == 2);

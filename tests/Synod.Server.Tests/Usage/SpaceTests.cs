@@ -19,17 +19,17 @@ public sealed class SpaceTests : UsageTest
         await AddUserAsync("shop", "--prefix=shop/", "--prefix=cart:", "--bucket=photos/ann/", "--zookeeper=/shop");
         await AddUserAsync("nobody");
         await RequireLoginsAsync();
-        var all = await PartsAsync();
+        var all = await PartsAsync(); // A value of Redis has one more byte for its type.
         Assert.Matches(@"^zodb 1 \d{4} 0 1$", all[2]);
         Assert.Equal(
             [
                 "buckets photos/ 50700 0 3", "buckets photos-2/ 9 0 1", "zookeeper /secret 507 0 1",
                 "zookeeper /shop/ 147 0 4", "keys shop/ 60 16 3", "keys /secret/ 29 0 1", "keys shop 5 0 1",
-                "redis secret 11 0 1", "redis cart: 9 0 1", "redis/3 cart: 7 0 1",
+                "redis secret 12 0 1", "redis cart: 10 0 1", "redis/3 cart: 8 0 1",
             ],
             all.Where(static part => !part.StartsWith("zodb", StringComparison.Ordinal)));
         Assert.Equal(["keys shop/orders/ 52 16 2", "keys shop/x 8 0 1"], await PartsAsync("--prefix=shop/"));
-        Assert.Equal(["redis cart:1 9 0 1", "redis/3 cart:2 7 0 1"], await PartsAsync("--prefix=cart:"));
+        Assert.Equal(["redis cart:1 10 0 1", "redis/3 cart:2 8 0 1"], await PartsAsync("--prefix=cart:"));
         Assert.Equal(
             ["buckets photos/bob/ 50000 0 1", "buckets photos/ann/ 700 0 2"], await PartsAsync("--bucket=photos"));
         Assert.Equal("", Error);
@@ -47,8 +47,8 @@ public sealed class SpaceTests : UsageTest
         User = "shop";
         Assert.Equal(
             [
-                "buckets photos/ 700 0 2", "keys shop/ 60 16 3", "zookeeper /shop/ 23 0 2", "redis cart: 9 0 1",
-                "redis/3 cart: 7 0 1",
+                "buckets photos/ 700 0 2", "keys shop/ 60 16 3", "zookeeper /shop/ 23 0 2", "redis cart: 10 0 1",
+                "redis/3 cart: 8 0 1",
             ],
             await PartsAsync());
         foreach (var foreign in new[] { "--prefix=/secret/", "--bucket=photos/bob/", "--zookeeper=/secret" })
@@ -80,7 +80,7 @@ public sealed class SpaceTests : UsageTest
         }
         await SendAsync(tree, ZooKeeperPort.CreateEphemerals(1000, 2500));
 
-        Assert.Equal(["redis r: 17500 0 2500", "keys k: 15000 0 2500"], (await PartsAsync("--top=1"))[..2]);
+        Assert.Equal(["redis r: 20000 0 2500", "keys k: 15000 0 2500"], (await PartsAsync("--top=1"))[..2]);
         Assert.Matches(@"zookeeper +12.2 KiB +- +2500 +\(all\)", await RunAsync(0, "usage", "--zookeeper=/"));
     }
 
