@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Synod.Engine;
 using Synod.Hosting.Serving;
 using Synod.Hosting.Usage.Space;
 using Synod.KeyValue.Access;
@@ -31,11 +32,9 @@ internal sealed class TreeSpace : ISpaceSource
         // Without users the caller is any client, so the ACLs count.
         var isRoot = survey.Rights.IsRoot && survey.Node.Authenticator.Access.IsEnabled;
         var walk = new TreeSizes(readable, survey.Prefix, isRoot, level.Add);
-        for (var hasEnded = readable.Count == 0; !hasEnded;)
+        while (readable.Count > 0 && !await StepAsync(group, walk).ConfigureAwait(false))
         {
-            survey.Cancellation.ThrowIfCancellationRequested();
-            hasEnded = SpaceSurvey.ValueOf(await group
-                .QueryAsync(linearizable: false, state => walk.Step(state, StepsPerSlice)).ConfigureAwait(false));
+            await survey.RestAsync().ConfigureAwait(false);
         }
         if (walk.HasSkipped)
         {
@@ -47,6 +46,10 @@ internal sealed class TreeSpace : ISpaceSource
         }
         return level.End();
     }
+
+    /// <returns>Whether the walk has ended.</returns>
+    private static async Task<bool> StepAsync(StateMachineNode group, TreeSizes walk) => SpaceSurvey.ValueOf(
+        await group.QueryAsync(linearizable: false, state => walk.Step(state, StepsPerSlice)).ConfigureAwait(false));
 
     private sealed class Level(PartTally tally, int prefixBytes)
     {

@@ -25,7 +25,7 @@ internal sealed class BucketSpace : ISpaceSource
         byte[] ofBuckets = [.. Encoding.UTF8.GetBytes(RegisterKeys.Buckets), .. survey.Prefix[..nameLength]];
         try
         {
-            var buckets = new RegisterWalk(registers, NameRange.Of(ofBuckets), survey.Cancellation);
+            var buckets = new RegisterWalk(registers, NameRange.Of(ofBuckets), survey);
             await foreach (var (_, payload) in buckets.CopyAsync().ConfigureAwait(false))
             {
                 await CountAsync(survey, registers, RecordCodec.ReadBucket(payload)!, tally).ConfigureAwait(false);
@@ -50,8 +50,7 @@ internal sealed class BucketSpace : ISpaceSource
         var head = Encoding.UTF8.GetBytes(RegisterKeys.OfObject(bucket.KeyOf("")));
         foreach (var range in survey.Rights.ReadableWith(GrantStore.S3, [.. ofRights, .. prefix]))
         {
-            var walk = new RegisterWalk(
-                registers, range.WithHead(ofRights.Length + name.Length, head), survey.Cancellation);
+            var walk = new RegisterWalk(registers, range.WithHead(ofRights.Length + name.Length, head), survey);
             await foreach (var (key, payload) in walk.CopyAsync().ConfigureAwait(false))
             {
                 if (AmountOf(RecordCodec.ReadObject(payload)) is var amount && amount != default)

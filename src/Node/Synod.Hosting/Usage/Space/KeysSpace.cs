@@ -19,14 +19,17 @@ internal sealed class KeysSpace : ISpaceSource
         {
             var walk = new SizeWalk(range, (key, bytes, isCurrent) =>
                 tally.Add(key, isCurrent ? Amount.OfEntry(bytes) : Amount.OfHistory(bytes)));
-            for (var hasEnded = false; !hasEnded;)
+            while (!await StepAsync(survey, walk).ConfigureAwait(false))
             {
-                survey.Cancellation.ThrowIfCancellationRequested();
-                hasEnded = SpaceSurvey.ValueOf(await survey.Node.Node.ReadAsync(
-                    survey.Caller, linearizable: false, static (rights, _) => rights.IsUser,
-                    store => store.Measure(walk, VersionsPerSlice)).ConfigureAwait(false));
+                await survey.RestAsync().ConfigureAwait(false);
             }
         }
         return tally;
     }
+
+    /// <returns>Whether the walk has ended.</returns>
+    private static async Task<bool> StepAsync(SpaceSurvey survey, SizeWalk walk) =>
+        SpaceSurvey.ValueOf(await survey.Node.Node.ReadAsync(
+            survey.Caller, linearizable: false, static (rights, _) => rights.IsUser,
+            store => store.Measure(walk, VersionsPerSlice)).ConfigureAwait(false));
 }

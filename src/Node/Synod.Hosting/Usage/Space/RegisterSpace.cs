@@ -33,7 +33,7 @@ internal sealed class RegisterSpace(byte[] mark, byte database) : ISpaceSource
         {
             foreach (var range in survey.Rights.ReadableWith(GrantStore.Keys, survey.Prefix))
             {
-                var walk = new RegisterWalk(registers, range.WithHead(0, head), survey.Cancellation);
+                var walk = new RegisterWalk(registers, range.WithHead(0, head), survey);
                 await walk.VisitAsync((register, payload) =>
                 {
                     if (head.Length > 0 || mark.Length == 0 || !register.StartsWith(mark))

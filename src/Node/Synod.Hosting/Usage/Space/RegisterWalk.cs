@@ -9,7 +9,7 @@ namespace Synod.Hosting.Usage.Space;
 internal delegate bool RegisterVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> payload);
 
 /// <summary>Visits the registers of a range in this member's copy, slice by slice.</summary>
-internal sealed class RegisterWalk(IRegisterNode registers, NameRange range, CancellationToken cancellation)
+internal sealed class RegisterWalk(IRegisterNode registers, NameRange range, SpaceSurvey survey)
 {
     /// <summary>The slice of <see cref="CopyAsync"/> ends above so many bytes.</summary>
     private const int CopiedBytesMax = 64 << 10;
@@ -48,10 +48,13 @@ internal sealed class RegisterWalk(IRegisterNode registers, NameRange range, Can
 
     private async Task VisitSliceAsync(RegisterVisitor visit)
     {
-        cancellation.ThrowIfCancellationRequested();
         var slice = new Slice(_next!, range, visit);
         registers.Submit(slice);
         _next = await slice.Ended.Task.ConfigureAwait(false);
+        if (_next is not null)
+        {
+            await survey.RestAsync().ConfigureAwait(false);
+        }
     }
 
     private sealed class Slice(byte[] from, NameRange range, RegisterVisitor visit) : VisitRequest(from)

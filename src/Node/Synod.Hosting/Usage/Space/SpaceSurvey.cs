@@ -10,7 +10,13 @@ namespace Synod.Hosting.Usage.Space;
 internal sealed class SpaceSurvey(
     HostedNode node, Caller caller, byte[] prefix, int top, CancellationToken cancellation)
 {
+    /// <summary>Several times the work of a slice, so that a walk leaves most of a processor to the clients.</summary>
+    private static readonly TimeSpan RestPerSlice = TimeSpan.FromMilliseconds(1);
+
     private readonly List<string> _missing = [];
+
+    /// <summary>It is negative after a timer that was late. Some systems have timers of 15 ms.</summary>
+    private TimeSpan _restOwed;
 
     public HostedNode Node => node;
 
@@ -21,14 +27,25 @@ internal sealed class SpaceSurvey(
     /// <summary>Only names that begin with it count.</summary>
     public byte[] Prefix => prefix;
 
-    public CancellationToken Cancellation => cancellation;
-
     /// <exception cref="UncountedException">The store has given no result.</exception>
     public static T ValueOf<T>(NodeAnswer<T> answer) => answer.Failure is { } failure
         ? throw new UncountedException($"it does not answer on this member ({failure})")
         : answer.Value;
 
     public PartTally NewTally(ReadOnlySpan<byte> separators) => new(new PartRule(prefix.Length, [.. separators]), top);
+
+    /// <summary>Call it between two slices of a walk. It throws if the client has left.</summary>
+    public async Task RestAsync()
+    {
+        cancellation.ThrowIfCancellationRequested();
+        _restOwed += RestPerSlice;
+        if (_restOwed >= RestPerSlice)
+        {
+            var began = node.Http.Time.GetTimestamp();
+            await Task.Delay(_restOwed, node.Http.Time, cancellation).ConfigureAwait(false);
+            _restOwed -= node.Http.Time.GetElapsedTime(began);
+        }
+    }
 
     /// <summary>Says in a whole sentence what the answer lacks.</summary>
     public void Misses(string sentence) => _missing.Add(sentence);
