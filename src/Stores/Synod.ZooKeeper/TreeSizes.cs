@@ -22,7 +22,10 @@ internal sealed class TreeSizes(IEnumerable<string> subtrees, byte[] prefix, boo
 
     private int _place;
 
-    /// <summary>Whether an ACL has hidden a node of the subtrees.</summary>
+    /// <summary>
+    /// Whether an ACL protects a node at, above or below the prefix. Only nodes count whose names the caller can list.
+    /// Otherwise it could guess the names below a protected node, letter by letter.
+    /// </summary>
     public bool HasSkipped { get; private set; }
 
     /// <summary>Call it in a query of the group. Returns whether the walk has ended.</summary>
@@ -32,38 +35,47 @@ internal sealed class TreeSizes(IEnumerable<string> subtrees, byte[] prefix, boo
         for (; _place < nodes.PlacesEnd && steps-- > 0; _place++)
         {
             var node = nodes.At(_place);
-            if (node.IsNone || !IsWanted(node.Path.Span) || SubtreeOf(node.Path.Span) is not { } subtree)
+            if (node.IsNone)
             {
                 continue;
             }
-            if (isRoot || IsOpen(nodes, _place, subtree, ref steps))
+            var path = node.Path.Span;
+            var isWanted = IsWanted(path);
+            if (!(isWanted || Paths.IsWithin(prefix, path)) || SubtreeOf(path) is not { } subtree
+                || !IsListed(nodes, _place, subtree, ref steps))
             {
-                visit(node.Path.Span, node.Peek(out _), node.Large is { Children: > 0 });
+                continue;
             }
-            else
+            if (!MayRead(node))
             {
                 HasSkipped = true;
+            }
+            else if (isWanted)
+            {
+                visit(path, node.Peek(out _), node.Large is { Children: > 0 });
             }
         }
         return _place >= nodes.PlacesEnd;
     }
 
-    /// <summary>Whether anyone may read the node, and its ancestors in the subtree, which list its name.</summary>
-    private static bool IsOpen(NodeTable nodes, int place, byte[] subtree, ref int steps)
+    private bool MayRead(StoredNode node)
     {
-        for (; ; place = nodes.ParentAt(place), steps--)
+        node.Peek(out var acl);
+        return Acls.Allows(acl, Permissions.Read, new Identities([], isRoot));
+    }
+
+    /// <summary>Whether the caller may read the ancestors in the subtree, and so can learn its name.</summary>
+    private bool IsListed(NodeTable nodes, int place, byte[] subtree, ref int steps)
+    {
+        for (; !isRoot && nodes.At(place).Path.Length > subtree.Length; steps--)
         {
-            var node = nodes.At(place);
-            node.Peek(out var acl);
-            if (!Acls.Allows(acl, Permissions.Read, new Identities([], isRoot: false)))
+            place = nodes.ParentAt(place);
+            if (!MayRead(nodes.At(place)))
             {
                 return false;
             }
-            if (node.Path.Length == subtree.Length)
-            {
-                return true;
-            }
         }
+        return true;
     }
 
     private bool IsWanted(ReadOnlySpan<byte> path) => !Paths.IsBuiltIn(path)

@@ -57,6 +57,9 @@ public sealed class SpaceTests : UsageTest
             Assert.Equal("", Error);
         }
 
+        var guessed = await RunAsync(0, "usage", "--zookeeper=/shop/hidden/b") + Error;
+        Assert.Equal(guessed, await RunAsync(0, "usage", "--zookeeper=/shop/hidden/none") + Error);
+
         User = "nobody";
         Assert.Empty(await PartsAsync());
 
