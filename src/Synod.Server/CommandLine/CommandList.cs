@@ -15,6 +15,7 @@ internal static class CommandList
         (DevCommand.Name, static () => DevCommand.Build(ApiDescriptor.All)),
         ("member", MemberCommand.Build),
         ("backup", BackupCommands.Backup),
+        ("undo", UndoCommand.Build),
         ("restore", BackupCommands.Restore),
         ("snapshot", SnapshotCommand.Build),
         ("recover", RecoverCommand.Build),

@@ -11,7 +11,7 @@ internal static class CommandOverview
         ("Set up a cluster", ["setup", "init", "serve"]),
         ("Control access", ["user", "role", "auth", "access-key", "certs", "keys"]),
         ("Operate", ["status", "check", "usage", "member", "alarm", "compact", "hash"]),
-        ("Back up and recover", ["backup", "restore", "recover", "snapshot"]),
+        ("Back up and recover", ["backup", "undo", "restore", "recover", "snapshot"]),
         ("Work with data", ["put", "get", "del", "watch", "lock", "register", "rows", "objects", "zookeeper"]),
     ];
 

@@ -21,7 +21,7 @@ internal static class ImportInput
         }
         using (input)
         {
-            var copy = CreateTemporaryFile();
+            var copy = TemporaryFile.Create();
             try
             {
                 await CopyAsync(input, copy, cancellation).ConfigureAwait(false);
@@ -46,15 +46,6 @@ internal static class ImportInput
         }
         var path = UserPath.Resolve(name);
         return Directory.Exists(path) ? throw new IOException($"{path} is a directory") : File.OpenRead(path);
-    }
-
-    /// <summary>Only this user can open it. It loses its name at once, so a killed command leaves no data.</summary>
-    private static FileStream CreateTemporaryFile()
-    {
-        var path = Path.GetTempFileName();
-        var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete);
-        File.Delete(path);
-        return file;
     }
 
     private static async Task CopyAsync(Stream pipe, FileStream copy, CancellationToken cancellation)

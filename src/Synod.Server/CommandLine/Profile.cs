@@ -17,7 +17,9 @@ internal sealed class Profile
     private const string Variable = Prefix + "PROFILE";
 
     private static readonly string[] s_paths = ["cacert", "cert", "key"];
-    private static readonly string[] s_addresses = ["endpoints", "redis-endpoints", "zeo-endpoints"];
+    private static readonly string[] s_addresses =
+        ["endpoints", "redis-endpoints", "zeo-endpoints", "s3-endpoints", "zookeeper-endpoints"];
+
     private static readonly string[] s_keys = [.. s_addresses, .. s_paths, "user"];
 
     private readonly string _file;
@@ -55,7 +57,7 @@ internal sealed class Profile
 
     /// <summary>The value for a variable: of <c>--profile</c>, its own, or of <c>SYNOD_PROFILE</c>.</summary>
     /// <exception cref="UserErrorException">The profile is unreadable, or lacks such addresses.</exception>
-    public static string? Find(SymbolResult result, string variable)
+    public static string? Find(SymbolResult result, string variable, string flag = "--endpoints")
     {
         var own = Environment.GetEnvironmentVariable(variable);
         if (IsOverridden(result, variable) || Of(result) is not { } profile)
@@ -70,7 +72,7 @@ internal sealed class Profile
         if (s_addresses.Contains(key))
         {
             // The default address would lead to another cluster than the profile's.
-            throw new UserErrorException([$"{profile._file} has no {key}; add them, or pass --endpoints"]);
+            throw new UserErrorException([$"{profile._file} has no {key}; add them, or pass {flag}"]);
         }
         return own;
     }

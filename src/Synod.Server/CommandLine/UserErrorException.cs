@@ -25,4 +25,7 @@ internal sealed class UserErrorException : Exception
     public IReadOnlyList<string> Lines { get; }
 
     public int ExitCode { get; }
+
+    /// <summary>Whether another endpoint or a later attempt may succeed.</summary>
+    public bool IsTemporary { get; init; }
 }

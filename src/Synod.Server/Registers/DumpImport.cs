@@ -1,6 +1,6 @@
 using System.Globalization;
-using System.Text;
 using Synod.Api.Redis.Import;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 
 namespace Synod.Server.Registers;
@@ -71,7 +71,10 @@ internal static class DumpImport
                 "No key was written. Add --skip-unsupported to import the rest", SynodCommandLine.ExitCodeFailure);
         }
         var count = 0L;
-        foreach (var round in RoundsOf(dump.Keys(now)))
+        var rounds = Batches.Of(
+            dump.Keys(now), KeysPerRound, BytesPerRound,
+            static key => key.Key.Length + key.Value.Words.Sum(static word => word.Length));
+        foreach (var round in rounds)
         {
             await WriteAsync(client, round, count).ConfigureAwait(false);
             count += round.Count;
@@ -84,50 +87,19 @@ internal static class DumpImport
         return count;
     }
 
-    private static IEnumerable<List<DumpedKey>> RoundsOf(IEnumerable<DumpedKey> keys)
-    {
-        var (round, bytes) = (new List<DumpedKey>(), 0);
-        foreach (var key in keys)
-        {
-            if (round.Count == KeysPerRound || bytes > BytesPerRound
-                || (round.Count > 0 && round[0].Database != key.Database))
-            {
-                yield return round;
-                (round, bytes) = ([], 0);
-            }
-            round.Add(key);
-            bytes += key.Commands.Sum(static command => command.Sum(static word => word.Length));
-        }
-        if (round.Count > 0)
-        {
-            yield return round;
-        }
-    }
-
-    /// <summary>
-    /// A string replaces its key. All deletions come first, because each would wait for the writes before it.
-    /// </summary>
     private static async Task WriteAsync(RegisterClient client, List<DumpedKey> round, long done)
     {
-        client.Select(round[0].Database);
         try
         {
-            await Task.WhenAll(round.Where(static key => !key.Commands[0][0].AsSpan().SequenceEqual("SET"u8))
-                .Select(key => client.SendAsync("DEL", key.Key.ToArray()))).ConfigureAwait(false);
-            await Task.WhenAll(round.Select(async key =>
-            {
-                foreach (var command in key.Commands)
-                {
-                    await client.SendAsync(Encoding.ASCII.GetString(command[0]), [.. command.Skip(1)])
-                        .ConfigureAwait(false);
-                }
-            })).ConfigureAwait(false);
+            await Task.WhenAll(round.Select(key => RegisterWriter.WriteAsync(
+                client, key.Database, key.Key,
+                new RegisterValue(key.Value.Kind, [.. key.Value.Words], key.Value.Expires ?? 0), RegisterWriter.Any)))
+                .ConfigureAwait(false);
         }
         catch (UserErrorException failed)
         {
             throw new UserErrorException(
-                $"{failed.Message}. {done} keys are complete, and {round.Count} may be incomplete; import again",
-                    failed.ExitCode);
+                $"{failed.Message}. {done} keys were written, and {round.Count} may be; import again", failed.ExitCode);
         }
     }
 }

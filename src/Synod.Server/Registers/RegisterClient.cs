@@ -21,7 +21,7 @@ internal sealed class RegisterClient : IAsyncDisposable
 
     private static readonly FrozenSet<string> ReadOnly =
         new[] { "INFO", "GET", "GETVER", "SCAN", "PEXPIRETIME", "TYPE", "LOCKINFO", "HGETALL", "LRANGE", "SMEMBERS",
-            "ZRANGE", "EXPORT" }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+            "ZRANGE", "EXPORT", "EVAL_RO" }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private readonly ConnectionMultiplexer _connection;
     private IDatabase _database;
@@ -71,7 +71,10 @@ internal sealed class RegisterClient : IAsyncDisposable
             $"no node answers at {string.Join(", ", tried)}. Name other addresses with --endpoints or "
             + "SYNOD_REDIS_ENDPOINTS. Registers are served with --listen-redis-urls; synod dev sets it. With TLS or "
             + "users, check --cacert, --cert, --key and --user",
-            SynodCommandLine.ExitCodeFailure);
+            SynodCommandLine.ExitCodeFailure)
+        {
+            IsTemporary = true,
+        };
     }
 
     /// <summary>Chooses the database of the next commands.</summary>
@@ -88,6 +91,10 @@ internal sealed class RegisterClient : IAsyncDisposable
     /// <exception cref="UserErrorException">The server refused it, or it is unknown whether it ran.</exception>
     public Task<RedisResult> SendAsync(string command, params object[] arguments) =>
         ExplainAsync(command, () => _database.ExecuteAsync(command, arguments));
+
+    /// <summary>Like <see cref="SendAsync"/>, whichever database is selected.</summary>
+    public Task<RedisResult> SendToAsync(int database, string command, params object[] arguments) =>
+        ExplainAsync(command, () => _connection.GetDatabase(database).ExecuteAsync(command, arguments));
 
     /// <summary>Sends commands between MULTI and EXEC.</summary>
     /// <exception cref="UserErrorException">The server refused one, or it is unknown whether they ran.</exception>
@@ -157,8 +164,11 @@ internal sealed class RegisterClient : IAsyncDisposable
         }
         catch (RedisServerException refused)
         {
-            var isUnknown = refused.Message.StartsWith("UNKNOWN", StringComparison.Ordinal);
-            throw new UserErrorException(refused.Message, isUnknown ? ExitCode.Unknown : ExitCode.Failed);
+            var kind = refused.Message.Split(' ')[0];
+            throw new UserErrorException(refused.Message, kind == "UNKNOWN" ? ExitCode.Unknown : ExitCode.Failed)
+            {
+                IsTemporary = kind is "UNKNOWN" or "CLUSTERDOWN" or "TRYAGAIN" or "LOADING",
+            };
         }
         catch (RedisCommandException unsupported)
         {
@@ -166,11 +176,13 @@ internal sealed class RegisterClient : IAsyncDisposable
         }
         catch (Exception lost) when (lost is RedisTimeoutException or RedisConnectionException)
         {
-            throw ReadOnly.Contains(command)
-                ? new UserErrorException($"no answer to {command}; try another endpoint", ExitCode.Failed)
-                : new UserErrorException(
-                    $"no answer to {command}; a change may have been made. Read the key, or try another endpoint",
-                    ExitCode.Unknown);
+            var isRead = ReadOnly.Contains(command);
+            var advice = isRead ? "try" : "a change may have been made. Read the key, or try";
+            throw new UserErrorException(
+                $"no answer to {command}; {advice} another endpoint", isRead ? ExitCode.Failed : ExitCode.Unknown)
+            {
+                IsTemporary = true,
+            };
         }
     }
 

@@ -124,7 +124,7 @@ internal sealed class RowClient(IReadOnlyList<Uri> endpoints, ClientCredentials 
                 refusals.Add(e is EtcdException ? e.Message : $"{address}: {ReasonOf(e)}");
             }
         }
-        throw new UserErrorException(string.Join("; ", refusals), ExitCode.Failed);
+        throw new UserErrorException(string.Join("; ", refusals), ExitCode.Failed) { IsTemporary = true };
     }
 
     private static bool IsJson(HttpResponseMessage response) =>

@@ -14,7 +14,7 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
 {
     private const int ProblemsShownMax = 20;
 
-    /// <summary>A request takes no further row after this many characters.</summary>
+    /// <summary>The most characters of a request with several rows.</summary>
     private const int BatchLengthMax = 256 << 10;
 
     /// <summary>The first pass keeps each key in memory.</summary>
@@ -43,27 +43,9 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
     }
 
     /// <summary>The rows of one request belong to one table.</summary>
-    private static IEnumerable<List<(int Number, RowLine Row)>> Batches(Stream file)
-    {
-        List<(int Number, RowLine Row)> batch = [];
-        var length = 0;
-        foreach (var (number, row) in RowFile.Read(file))
-        {
-            if (batch is [var (_, first), ..] && (batch.Count == EditRequest.RowsMax || length >= BatchLengthMax
-                || (first.State, first.Table) != (row.State, row.Table)))
-            {
-                yield return batch;
-                batch = [];
-                length = 0;
-            }
-            batch.Add((number, row));
-            length += RowJson.TextOf(row).Length;
-        }
-        if (batch.Count > 0)
-        {
-            yield return batch;
-        }
-    }
+    public static IEnumerable<List<T>> RequestsOf<T>(IEnumerable<T> items, Func<T, RowLine> rowOf) => Batches.Of(
+        items, EditRequest.RowsMax, BatchLengthMax, item => RowJson.TextOf(rowOf(item)).Length,
+        (first, next) => (rowOf(first).State, rowOf(first).Table) == (rowOf(next).State, rowOf(next).Table));
 
     private async Task<Tally> PassAsync(Stream file, bool isDryRun, CancellationToken cancellation)
     {
@@ -71,7 +53,8 @@ internal sealed class RowImport(RowClient client, EditKind kind, TextWriter outp
         var tally = new Tally();
         try
         {
-            foreach (var batch in Batches(file).TakeWhile(_ => tally.Stop is null))
+            var batches = RequestsOf(RowFile.Read(file), static line => line.Row);
+            foreach (var batch in batches.TakeWhile(_ => tally.Stop is null))
             {
                 var request = new EditRequest(kind, batch.ConvertAll(static line => line.Row), isDryRun);
                 var results = await client.EditAsync(request, cancellation).ConfigureAwait(false);

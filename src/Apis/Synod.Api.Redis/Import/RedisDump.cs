@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Synod.Api.Redis.Import.Values;
 using Synod.Api.Redis.Keys;
 using Synod.Registers;
@@ -9,16 +8,13 @@ namespace Synod.Api.Redis.Import;
 /// <summary>A key of a <see cref="RedisDump"/>.</summary>
 /// <param name="Database">Its database.</param>
 /// <param name="Key">Its name.</param>
-/// <param name="Commands">The commands that create it if it does not exist, each with its name and arguments.</param>
-internal sealed record DumpedKey(int Database, ReadOnlyMemory<byte> Key, IReadOnlyList<IReadOnlyList<byte[]>> Commands);
+/// <param name="Value">Its content, which fits a register.</param>
+internal sealed record DumpedKey(int Database, byte[] Key, DumpedValue Value);
 
 /// <summary>The data files of Redis up to version 8 or of Valkey. All their keys are read into memory.</summary>
 internal sealed class RedisDump
 {
     private const int ShownKeyMax = 100;
-
-    /// <summary>With more words, the command for a collection of 1 MiB could exceed the limit of a change.</summary>
-    private const int WordsPerCommandMax = 2048;
 
     private static readonly int KeyBytesMax = new RegisterOptions().KeyBytesMax;
 
@@ -95,7 +91,7 @@ internal sealed class RedisDump
     public IEnumerable<DumpedKey> Keys(DateTimeOffset now) =>
         from pair in Alive(now)
         where ProblemOf(pair.Name, pair.Value) is null
-        select new DumpedKey((int)pair.Name.Database, pair.Name.Bytes, [.. CommandsOf(pair.Name.Bytes, pair.Value)]);
+        select new DumpedKey((int)pair.Name.Database, pair.Name.Bytes, pair.Value);
 
     private static bool IsNamedAof(string path) =>
         Path.GetFileName(path).Contains(".aof", StringComparison.OrdinalIgnoreCase);
@@ -116,26 +112,6 @@ internal sealed class RedisDump
         name.Database is < 0 or >= Databases.Count ? $"Synod has the databases 0 to {Databases.Count - 1}"
         : Databases.RegisterOf((int)name.Database, name.Bytes).Length > KeyBytesMax ? "a name of more than 16 KiB"
         : null);
-
-    private static IEnumerable<IReadOnlyList<byte[]>> CommandsOf(byte[] key, DumpedValue value)
-    {
-        var name = Encoding.ASCII.GetBytes(DumpedValue.CreatorOf(value.Kind).ToUpperInvariant());
-        var expires = value.Expires is { } time ? RdbInput.TextOf(time) : null;
-        if (value is DumpedString)
-        {
-            byte[][] options = expires is null ? [] : ["PXAT"u8.ToArray(), expires];
-            yield return [name, key, .. value.Words, .. options];
-            yield break;
-        }
-        foreach (var part in value.Words.Chunk(WordsPerCommandMax))
-        {
-            yield return [name, key, .. part];
-        }
-        if (expires is not null)
-        {
-            yield return ["PEXPIREAT"u8.ToArray(), key, expires];
-        }
-    }
 
     private void ReadPart(FileStream file, bool isAof, bool isLast)
     {

@@ -16,6 +16,9 @@ internal sealed class SignatureChain(string secret, string time, string scope)
 
     public bool IsRequestSigned(string canonical, string signature) => Accept("", HashOf(canonical), signature);
 
+    /// <summary>The signature that a client sends with a request.</summary>
+    public string SignRequest(string canonical) => SignatureOf("", HashOf(canonical));
+
     /// <summary>The signature of a form covers only its policy.</summary>
     public string SignPolicy(string policy) => Convert.ToHexStringLower(Sign(_key, policy));
 
@@ -38,9 +41,12 @@ internal sealed class SignatureChain(string secret, string time, string scope)
         }
     }
 
+    private string SignatureOf(string kind, string content) =>
+        Convert.ToHexStringLower(Sign(_key, $"{Algorithm}{kind}\n{time}\n{scope}\n{content}"));
+
     private bool Accept(string kind, string content, string signature)
     {
-        _previous = Convert.ToHexStringLower(Sign(_key, $"{Algorithm}{kind}\n{time}\n{scope}\n{content}"));
+        _previous = SignatureOf(kind, content);
         return CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(_previous), Encoding.UTF8.GetBytes(signature));
     }

@@ -44,6 +44,18 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
     /// <summary>The present record, even if it is damaged. Its memory is used again for the next one.</summary>
     public ReadOnlyMemory<byte> Record { get; private set; }
 
+    /// <summary>Where the present record begins, and the checksum of all before it.</summary>
+    public (long Bytes, uint Chain) Place { get; private set; }
+
+    /// <summary>Reads and checks the record at a <see cref="Place"/> of a backup that begins its stream.</summary>
+    public static ReadOnlyMemory<byte> ReadAt(Stream source, (long Bytes, uint Chain) place)
+    {
+        source.Position = place.Bytes;
+        var archive = new ArchiveReader(source, null, default) { _bytes = place.Bytes, _chain = place.Chain };
+        archive.Next();
+        return archive.Record;
+    }
+
     /// <summary>Reads a whole backup.</summary>
     /// <param name="readStore">Begins at the first record of a store, and may stop anywhere up to its end.</param>
     /// <param name="choices">The stores and the damage that a restore passes over.</param>
@@ -79,6 +91,7 @@ internal sealed class ArchiveReader(Stream source, Action<BackupProgress>? progr
     /// <summary>Moves to the next record.</summary>
     public void Next()
     {
+        Place = (_bytes, _chain);
         _joined.Clear();
         while (true)
         {

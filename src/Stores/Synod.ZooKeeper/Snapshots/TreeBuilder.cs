@@ -13,6 +13,9 @@ internal sealed class TreeBuilder(TreeState state) : ISnapshotBuilder
 
     public long Taken { get; private set; }
 
+    /// <summary>Receives the nodes in place of the state, for a reader that does not need the tree in memory.</summary>
+    public Action<Znode>? TakeNode { get; init; }
+
     public string? Take(ReadOnlyMemory<byte> slice)
     {
         var reader = new JuteReader(slice.Span);
@@ -36,7 +39,11 @@ internal sealed class TreeBuilder(TreeState state) : ISnapshotBuilder
                 var node = NodeRecord.Read(ref reader, state.Nodes);
                 reader.Require(
                     (node.Kind != NodeKind.Ephemeral || state.Sessions.Find(node.Owner) is not null)
-                    && state.Nodes.TryLoad(node));
+                    && (TakeNode is null ? state.Nodes.TryLoad(node) : Paths.IsValid(node.Path)));
+                if (!reader.IsBad)
+                {
+                    TakeNode?.Invoke(node);
+                }
             }
         }
         return reader.IsBad ? "a record of the tree is malformed" : null;

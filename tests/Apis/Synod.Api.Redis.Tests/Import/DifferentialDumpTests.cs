@@ -122,7 +122,7 @@ public sealed class DifferentialDumpTests(RealRedis target) : IClassFixture<Real
             expected.Remove(omission.Split(':')[0]);
         }
         using var client = new RespClient(target.Port);
-        Send(client, [["FLUSHALL"], .. dump.Keys(DateTimeOffset.UtcNow).SelectMany(static key => key.Commands
+        Send(client, [["FLUSHALL"], .. dump.Keys(DateTimeOffset.UtcNow).SelectMany(static key => DumpedCommands.Of(key)
             .Select(static command => command.Select(Encoding.Latin1.GetString).ToArray())
             .Prepend(["SELECT", $"{key.Database}"]))]);
         Assert.Equal(string.Join('\n', expected), string.Join('\n', ContentOf(client)));

@@ -118,7 +118,7 @@ public sealed class DumpFileTests : IDisposable
         commands.Split('|').Select(static command => Encoding.Latin1.GetString(RespClient.Encode(command.Split(' ')))));
 
     private static string KeysOf(RedisDump dump) => string.Join('|', dump.Keys(DateTimeOffset.UtcNow)
-        .SelectMany(static key => key.Commands)
+        .SelectMany(DumpedCommands.Of)
         .Select(static command => string.Join(' ', command.Select(Encoding.Latin1.GetString)))
         .Order(StringComparer.Ordinal));
 

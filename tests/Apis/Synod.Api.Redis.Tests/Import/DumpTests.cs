@@ -45,7 +45,7 @@ public sealed class DumpTests(RedisUnderTest synod, RealRedis redis)
             using var ours = new RespClient(synod.Port);
             Run(ours, "FLUSHALL|SELECT 3");
             foreach (var command in dump.Keys(DateTimeOffset.UtcNow).Where(static key => key.Database == 3)
-                .SelectMany(static key => key.Commands))
+                .SelectMany(DumpedCommands.Of))
             {
                 ours.Ask([.. command.Select(Encoding.Latin1.GetString)]);
             }

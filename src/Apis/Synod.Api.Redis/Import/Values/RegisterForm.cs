@@ -34,6 +34,10 @@ internal static class RegisterForm
         return register.Exists ? DumpedValue.Of(register.Kind, WordsOf(register), expires) : null;
     }
 
+    /// <summary>The <see cref="DumpedValue.Words"/> of a register with a string or a collection.</summary>
+    public static IEnumerable<byte[]> WordsOf(in RegisterView state) =>
+        WordsOf(new RegisterEdit(state, now: 0) { IsLong = true });
+
     private static string? Load(DumpedValue value, out RegisterEdit register)
     {
         register = new RegisterEdit(default(RegisterView), now: 0);

@@ -24,7 +24,7 @@ internal sealed class RegisterKind : StoreKind
             {
                 if (archive.Kind == RegisterRecords.Replaced)
                 {
-                    RegisterRecords.ReadReplaced(archive, files);
+                    RegisterRecords.ReadReplaced(archive, key => files.Add(key.Span, default));
                 }
                 else
                 {

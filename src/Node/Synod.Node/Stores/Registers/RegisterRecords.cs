@@ -2,8 +2,6 @@ using Synod.Contracts.Messages;
 using Synod.Node.Backup;
 using Synod.Paxos;
 using Synod.Registers;
-using Synod.Registers.Storage;
-using RegisterView = Synod.Registers.RegisterView;
 
 namespace Synod.Node.Stores.Registers;
 
@@ -45,15 +43,15 @@ internal sealed class RegisterRecords(ArchiveWriter archive, bool writesSums = f
         }
     }
 
-    /// <summary>Deletes the registers that the present record replaces, together with their times to live.</summary>
-    public static void ReadReplaced(ArchiveReader archive, RegisterFiles files)
+    /// <summary>Passes on the keys whose registers the present record replaces.</summary>
+    public static void ReadReplaced(ArchiveReader archive, Action<ReadOnlyMemory<byte>> take)
     {
         var reader = new ByteReader(archive.Record);
         while (!reader.IsAtEnd)
         {
             var key = reader.Bytes();
             archive.Require(!reader.IsBad);
-            files.Add(key.Span, default);
+            take(key);
         }
     }
 
