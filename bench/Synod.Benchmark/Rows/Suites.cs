@@ -9,6 +9,7 @@ internal static class Suites
     [
         EtcdRows.Suite, RedisRows.Suite, ZooKeeperRows.Suite, S3Rows.Suite, ZeoRows.Suite, ZeroMqRows.Suite,
         ClientRows.Suite, ObjectRows.Suite, EmbeddedRows.Keys, EmbeddedRows.Registers, CommandRows.Suite,
+        UndoRows.Suite,
     ];
 
     /// <summary>The suites with only those rows whose names match.</summary>

@@ -61,12 +61,12 @@ internal sealed class NuGetClients(int nodes)
         return await client.GetValAsync($"etcd/{name}");
     }
 
-    private int PortOf(NodeUnderTest node, string api) =>
+    public int PortOf(NodeUnderTest node, string api) =>
         _firstPort + ((int.Parse(node.Name[1..], null) - 1) * s_apis.Length) + Array.IndexOf(s_apis, api);
 
-    private string AddressOf(NodeUnderTest node, string api) => $"127.0.0.1:{PortOf(node, api)}";
+    public string AddressOf(NodeUnderTest node, string api) => $"127.0.0.1:{PortOf(node, api)}";
 
-    private Task<ConnectionMultiplexer> RedisAsync(NodeUnderTest node) =>
+    public Task<ConnectionMultiplexer> RedisAsync(NodeUnderTest node) =>
         ConnectionMultiplexer.ConnectAsync($"{AddressOf(node, "redis")},connectTimeout=30000,asyncTimeout=30000");
 
     private async Task WriteRegisterAsync(NodeUnderTest node, string name, string text)
@@ -81,7 +81,7 @@ internal sealed class NuGetClients(int nodes)
         return await client.GetDatabase().StringGetAsync(name);
     }
 
-    private AmazonS3Client S3(NodeUnderTest node) =>
+    public AmazonS3Client S3(NodeUnderTest node) =>
         new("root", "any", new AmazonS3Config { ServiceURL = $"http://{AddressOf(node, "s3")}", MaxErrorRetry = 0 });
 
     private async Task WriteObjectAsync(NodeUnderTest node, string name, string text)

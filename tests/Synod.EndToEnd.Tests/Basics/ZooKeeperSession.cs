@@ -6,12 +6,13 @@ using System.Text;
 namespace Synod.EndToEnd.Tests.Basics;
 
 /// <summary>
-/// Three calls of ZooKeeper's protocol, written by hand. <c>ZooKeeperTests</c> has the real clients, which need Python
+/// Four calls of ZooKeeper's protocol, written by hand. <c>ZooKeeperTests</c> has the real clients, which need Python
 /// and Java.
 /// </summary>
 internal sealed class ZooKeeperSession : IDisposable
 {
     private const int Create = 1;
+    private const int Delete = 2;
     private const int GetData = 4;
     private const int Sync = 9;
     private const int NoNode = -101;
@@ -43,6 +44,9 @@ internal sealed class ZooKeeperSession : IDisposable
         var reply = await CallAsync(Create, [.. Text(path), .. Text(data), .. openAcl, .. Int(0)]);
         Assert.Contains(ErrorOf(reply), new[] { 0, NodeExists });
     }
+
+    public async Task DeleteAsync(string path) =>
+        Assert.Equal(0, ErrorOf(await CallAsync(Delete, [.. Text(path), .. Int(-1)])));
 
     /// <summary>Returns the latest data of the cluster, or null if the node does not exist.</summary>
     public async Task<string?> GetAsync(string path)
