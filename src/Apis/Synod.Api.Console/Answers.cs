@@ -13,7 +13,9 @@ namespace Synod.Api.Console;
 [JsonSerializable(typeof(NodeReport))]
 [JsonSerializable(typeof(RegisterPage))]
 [JsonSerializable(typeof(BucketPage))]
+[JsonSerializable(typeof(ObjectContent))]
 [JsonSerializable(typeof(RowPage))]
+[JsonSerializable(typeof(UserPage))]
 [JsonSerializable(typeof(Problem))]
 internal sealed partial class Answers : JsonSerializerContext
 {

@@ -25,13 +25,16 @@ internal sealed class ConsoleAccess(ClientContext clients, IReadOnlyList<string>
     /// <summary>Whether the node has a store beside the keys, which etcd's API does not show.</summary>
     public Func<bool> HasOtherStores { get; init; } = static () => true;
 
-    /// <summary>Answers a request with an error, or serves it.</summary>
-    public Task ServeAsync(HttpContext http, bool needsRoot, Func<AuditClient, Task> serve) =>
-        ServeAsync(http, needsRoot ? Need.Root : Need.User, (client, _) => serve(client));
+    /// <summary>Answers a request with an error, or serves it if its caller is root.</summary>
+    public Task ServeRootAsync(HttpContext http, Func<Task> serve) => ServeAsync(http, Need.Root, (_, _) => serve());
 
-    /// <summary>Like the other one, for a request that checks the permissions of its caller itself.</summary>
+    /// <summary>Serves a request that checks the permissions of its caller itself.</summary>
     public Task ServeAsync(HttpContext http, Func<AuditClient, Caller, Task> serve) =>
         ServeAsync(http, Need.Permissions, serve);
+
+    /// <summary>Serves any user, even without a leader. The permissions of the caller can then be outdated.</summary>
+    public Task ServeUserAsync(HttpContext http, Func<Caller, Task> serve) =>
+        ServeAsync(http, Need.User, (_, caller) => serve(caller));
 
     public Task ServeBackupAsync(HttpContext http, Func<AuditClient, Task> serve) =>
         ServeAsync(http, Need.Backup, (client, _) => serve(client));

@@ -22,6 +22,7 @@ internal sealed class ConsoleApi : IHttpApi
     private readonly ConsoleAccess _access;
     private readonly StatusFeed _feed;
     private readonly PageLimit _limit = new();
+    private readonly WholeValueLimit _values = new();
     private readonly StoreSizes _sizes;
 
     /// <summary>Creates the console of a node.</summary>
@@ -81,10 +82,11 @@ internal sealed class ConsoleApi : IHttpApi
         {
             "/console/status" => ServeProvedAsync(http, () => Answers.Json(http, Report())),
             "/console/events" => ServeProvedAsync(http, () => _feed.StreamAsync(http, () => _access.IsUserAsync(http))),
-            "/console/registers" =>
-                ServeAsync(http, needsRoot: true, () => RegisterPage.ServeAsync(http, _node.Registers)),
-            "/console/buckets" => ServeAsync(http, needsRoot: true, () => BucketPage.ServeAsync(http, _node.Blobs)),
-            "/console/tables" => ServeAsync(http, needsRoot: true, () => RowPage.ServeAsync(http, _node.Groups)),
+            "/console/user" => _access.ServeUserAsync(
+                http, caller => Answers.Json(http, UserPage.Of(http, caller, _node.Authenticator.Access))),
+            "/console/registers" => ServeRegistersAsync(http),
+            "/console/buckets" => ServeRootAsync(http, () => BucketPage.ServeAsync(http, _node.Blobs)),
+            "/console/tables" => ServeRootAsync(http, () => RowPage.ServeAsync(http, _node.Groups)),
             _ when Views.FirstOrDefault(each => path.Value == $"/console/{each.Page}") is { } view =>
                 ServeViewAsync(http, view),
             _ when BackupPage.Serves(http.Request) =>
@@ -100,19 +102,25 @@ internal sealed class ConsoleApi : IHttpApi
         };
     }
 
-    private Task ServeViewAsync(HttpContext http, IStoreView view) => ServeAsync(http, needsRoot: true, async () =>
+    private Task ServeRegistersAsync(HttpContext http) => _access.ServeAsync(http, (client, caller) =>
+    {
+        var readable = new ReadableRegisters(_node.Authenticator.Access.RightsOf(caller));
+        return _values.ServeAsync(http, () => RegisterPage.ServeAsync(http, _node.Registers, readable, client));
+    });
+
+    private Task ServeViewAsync(HttpContext http, IStoreView view) => ServeRootAsync(http, async () =>
     {
         var page = await view.ReadAsync(_node, http.Request.Query).ConfigureAwait(false);
         await Answers.Page(http, page).ConfigureAwait(false);
     });
 
     /// <summary>Without this wait, the first report would block the thread.</summary>
-    private Task ServeProvedAsync(HttpContext http, Func<Task> serve) => ServeAsync(http, needsRoot: false, async () =>
+    private Task ServeProvedAsync(HttpContext http, Func<Task> serve) => _access.ServeUserAsync(http, async _ =>
     {
         await _node.CheckStateAsync().ConfigureAwait(false);
         await serve().ConfigureAwait(false);
     });
 
-    private Task ServeAsync(HttpContext http, bool needsRoot, Func<Task> serve) =>
-        _access.ServeAsync(http, needsRoot, _ => serve());
+    private Task ServeRootAsync(HttpContext http, Func<Task> serve) =>
+        _access.ServeRootAsync(http, () => _values.ServeAsync(http, serve));
 }

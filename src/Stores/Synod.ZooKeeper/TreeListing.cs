@@ -42,23 +42,34 @@ internal static class TreeListing
         }
         var start = Encoding.UTF8.GetBytes(prefix.StartsWith('/') ? prefix : $"/{prefix}");
         var first = Encoding.UTF8.GetBytes(from);
-        return nodes.Find(Paths.ParentOf(start)) is not { } parent || !MayRead(parent) ? [] :
+        return nodes.Find(Paths.ParentOf(start)) is not { } parent || !MayRead(parent, isRoot) ? [] :
         [
             .. nodes.ChildrenOf(parent)
                 .Where(path => path.Span.StartsWith(start) && path.Span.SequenceCompareTo(first) >= 0)
                 .Order(Comparer<ReadOnlyMemory<byte>>.Create(static (a, b) => a.Span.SequenceCompareTo(b.Span)))
-                .Take(count).Select(path => Describe(nodes.Find(path.Span)!)),
+                .Take(count).Select(path => Describe(nodes.Find(path.Span)!, isRoot, StartBytesMax)),
         ];
+    }
 
-        bool MayRead(Znode node) => Acls.Allows(node.Acl, Permissions.Read, new Identities([], isRoot));
-
-        ListedNode Describe(Znode node)
+    /// <summary>Like <see cref="Of"/>, but lists only the node at a path, with all its data.</summary>
+    public static IReadOnlyList<ListedNode>? At(IStateMachine state, string path, bool isRoot)
+    {
+        if (state is not TreeState { Nodes: var nodes })
         {
-            ReadOnlyMemory<byte> data = node.Data;
-            return new ListedNode(
-                Encoding.UTF8.GetString(node.Path), node.Kind.ToString().ToLowerInvariant(),
-                MayRead(node) ? data[..Math.Min(data.Length, StartBytesMax)] : default(ReadOnlyMemory<byte>?),
-                data.Length, node.Version, node.Children);
+            return null;
         }
+        return nodes.Find(Encoding.UTF8.GetBytes(path)) is { } node ? [Describe(node, isRoot, int.MaxValue)] : [];
+    }
+
+    private static bool MayRead(Znode node, bool isRoot) =>
+        Acls.Allows(node.Acl, Permissions.Read, new Identities([], isRoot));
+
+    private static ListedNode Describe(Znode node, bool isRoot, int bytesMax)
+    {
+        ReadOnlyMemory<byte> data = node.Data;
+        return new ListedNode(
+            Encoding.UTF8.GetString(node.Path), node.Kind.ToString().ToLowerInvariant(),
+            MayRead(node, isRoot) ? data[..Math.Min(data.Length, bytesMax)] : default(ReadOnlyMemory<byte>?),
+            data.Length, node.Version, node.Children);
     }
 }

@@ -17,10 +17,20 @@ internal sealed record BucketPage(IReadOnlyList<BucketRow> Rows, string? Next)
         var (prefix, from) = (http.Request.Query["prefix"].ToString(), http.Request.Query["from"].ToString());
         try
         {
-            await (node is null
-                ? Answers.Error(http, StatusCodes.Status404NotFound, "This node has no object store.")
-                : Answers.Json(http, Of(await ListAsync(node.Catalog, prefix, from).ConfigureAwait(false))))
-                .ConfigureAwait(false);
+            if (node is null)
+            {
+                await Answers.Error(http, StatusCodes.Status404NotFound, "This node has no object store.")
+                    .ConfigureAwait(false);
+            }
+            else if ((string?)http.Request.Query["key"] is { } key)
+            {
+                await ObjectContent.ServeAsync(http, node, key).ConfigureAwait(false);
+            }
+            else
+            {
+                var rows = await ListAsync(node.Catalog, prefix, from).ConfigureAwait(false);
+                await Answers.Json(http, Of(rows)).ConfigureAwait(false);
+            }
         }
         catch (BlobException e)
         {

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using Microsoft.AspNetCore.Http;
+using Synod.Hosting.Audit;
 using Synod.Registers;
 using Synod.Registers.Requests;
 
@@ -15,7 +16,8 @@ internal sealed record RegisterPage(IReadOnlyList<RegisterRow> Registers, string
     private const int RowsMax = 25;
     private const int StartBytesMax = 200;
 
-    public static async Task ServeAsync(HttpContext http, IRegisterNode? node)
+    public static async Task ServeAsync(
+        HttpContext http, IRegisterNode? node, ReadableRegisters readable, AuditClient client)
     {
         var (prefix, from) = (http.Request.Query["prefix"].ToString(), http.Request.Query["from"].ToString());
         var key = (string?)http.Request.Query["key"];
@@ -27,39 +29,74 @@ internal sealed record RegisterPage(IReadOnlyList<RegisterRow> Registers, string
                 .ConfigureAwait(false);
             return;
         }
-        var scan = new Scan(Convert.FromBase64String(prefix), Convert.FromBase64String(from));
         if (key is null)
         {
-            node.Submit(scan);
+            await ListAsync(http, node, readable, Convert.FromBase64String(prefix), Convert.FromBase64String(from))
+                .ConfigureAwait(false);
+        }
+        else if (Convert.FromBase64String(key) is var name && readable.Contains(name))
+        {
+            await AnswerAsync(http, node, [new Read(name, int.MaxValue)], next: null).ConfigureAwait(false);
         }
         else
         {
-            scan.Reads.Add(new Read(Convert.FromBase64String(key), int.MaxValue));
-            scan.Ended.SetResult(null);
+            client.Denied(http.Request.Method, AuditObject.Of("page", http.Request.Path.Value));
+            await Answers.Error(http, StatusCodes.Status403Forbidden, "Your user may not read this key.")
+                .ConfigureAwait(false);
         }
-        var failure = await scan.Ended.Task.ConfigureAwait(false);
-        scan.Reads.ForEach(node.Submit);
-        var failures = await Task.WhenAll(scan.Reads.Select(static read => read.Ended.Task)).ConfigureAwait(false);
-        await ((failure ?? failures.Max()) is { } why
-            ? Answers.Error(http, StatusCodes.Status503ServiceUnavailable, $"The registers cannot be read: {why}.")
-            : Answers.Json(
-                http, new RegisterPage([.. scan.Reads.Select(static r => r.Row).OfType<RegisterRow>()], scan.Next)))
+    }
+
+    /// <summary>A page ends early where the user's keys end. Its next key never names a key of another user.</summary>
+    private static async Task ListAsync(
+        HttpContext http, IRegisterNode node, ReadableRegisters readable, byte[] prefix, byte[] from)
+    {
+        if (FirstFrom(from.AsSpan().SequenceCompareTo(prefix) > 0 ? from : prefix) is not { } first)
+        {
+            await Answers.Json(http, new RegisterPage([], null)).ConfigureAwait(false);
+            return;
+        }
+        var scan = new Scan(prefix, first);
+        node.Submit(scan);
+        if (await scan.Ended.Task.ConfigureAwait(false) is { } failure)
+        {
+            await RefuseAsync(http, failure).ConfigureAwait(false);
+            return;
+        }
+        var reads = scan.Keys.Where(key => readable.Contains(key)).Select(static key => new Read(key, StartBytesMax));
+        await AnswerAsync(http, node, [.. reads], scan.Next is null ? null : FirstFrom(scan.Next))
+            .ConfigureAwait(false);
+
+        byte[]? FirstFrom(byte[] key) =>
+            readable.FirstFrom(key) is { } found && found.AsSpan().StartsWith(prefix) ? found : null;
+    }
+
+    private static async Task AnswerAsync(HttpContext http, IRegisterNode node, List<Read> reads, byte[]? next)
+    {
+        reads.ForEach(node.Submit);
+        var failures = await Task.WhenAll(reads.Select(static read => read.Ended.Task)).ConfigureAwait(false);
+        var page = new RegisterPage(
+            [.. reads.Select(static read => read.Row).OfType<RegisterRow>()],
+            next is null ? null : Convert.ToBase64String(next));
+        await (failures.Max() is { } failure ? RefuseAsync(http, failure) : Answers.Json(http, page))
             .ConfigureAwait(false);
     }
+
+    private static Task RefuseAsync(HttpContext http, RegisterFailure failure) =>
+        Answers.Error(http, StatusCodes.Status503ServiceUnavailable, $"The registers cannot be read: {failure}.");
 
     private sealed class Scan(byte[] prefix, byte[] from) : ScanRequest(prefix, from, RowsMax)
     {
         public TaskCompletionSource<RegisterFailure?> Ended { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public List<Read> Reads { get; } = [];
+        public List<byte[]> Keys { get; } = [];
 
-        public string? Next { get; private set; }
+        public byte[]? Next { get; private set; }
 
         public override void Done(IReadOnlyList<ReadOnlyMemory<byte>> keys, ReadOnlyMemory<byte>? next)
         {
-            Reads.AddRange(keys.Select(static key => new Read(key.ToArray(), StartBytesMax)));
-            Next = next is { } first ? Convert.ToBase64String(first.Span) : null;
+            Keys.AddRange(keys.Select(static key => key.ToArray()));
+            Next = next?.ToArray();
             Ended.SetResult(null);
         }
 

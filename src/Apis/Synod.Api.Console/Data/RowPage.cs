@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Synod.Contracts.Typed;
 using Synod.Engine;
@@ -67,7 +67,12 @@ internal sealed record RowPage(IReadOnlyList<TableRow>? Tables, IReadOnlyList<Sh
         return Answers.Json(http, new RowPage(null, [.. page.Take(RowsMax)], page.ElementAtOrDefault(RowsMax)?.Key));
     }
 
-    private static ShownRow Show(ExportedRow row, Row stored) => new(
-        row.Key.Key, Encoding.UTF8.GetString(row.Json, 0, Math.Min(row.Json.Length, ShownBytesMax)), row.Json.Length,
-        stored.Stamp);
+    private static ShownRow Show(ExportedRow row, Row stored)
+    {
+        var bytes = row.Json.AsSpan(0, Math.Min(row.Json.Length, ShownBytesMax));
+        var text = new char[bytes.Length];
+        // The cut can lie inside a letter, which is then left out.
+        Utf8.ToUtf16(bytes, text, out _, out var length, isFinalBlock: false);
+        return new ShownRow(row.Key.Key, new string(text, 0, length), row.Json.Length, stored.Stamp);
+    }
 }

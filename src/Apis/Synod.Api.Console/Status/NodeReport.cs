@@ -15,6 +15,9 @@ internal sealed record NodeReport(
 {
     public bool HasExplorer { get; init; }
 
+    /// <summary>Changes with users and roles, so that a console asks for its rights again; 0 without users.</summary>
+    public ulong AccessRevision { get; init; }
+
     public IReadOnlyList<StoreSize> Stores { get; init; } = [];
 
     public IReadOnlyList<Weakness> Weaknesses { get; init; } = [];
@@ -51,6 +54,7 @@ internal sealed record NodeReport(
             state.Stores.Any(static store => store is { Store.HasLog: false, Condition: StoreCondition.Stopped }),
             state.PhaseText, state.Problem)
         {
+            AccessRevision = hosted.Authenticator.Access is { IsEnabled: true } access ? access.Revision : 0,
             Weaknesses = hosted.Weaknesses,
             Findings = hosted.Findings,
             FailuresTolerated = state.FailuresTolerated,

@@ -27,11 +27,12 @@ internal sealed class TreeView : IStoreView
     {
         var prefix = query["prefix"].ToString();
         var from = query["from"].ToString();
+        var path = (string?)query["key"];
         var isRoot = node.Authenticator.Access.IsEnabled;
         var (nodes, failure) = node.Groups.TryGetValue(TreeListing.GroupName, out var group)
-            ? await group.QueryAsync(
-                linearizable: false, state => TreeListing.Of(state, prefix, from, RowsMax + 1, isRoot))
-                .ConfigureAwait(false)
+            ? await group.QueryAsync(linearizable: false, state => path is null
+                ? TreeListing.Of(state, prefix, from, RowsMax + 1, isRoot)
+                : TreeListing.At(state, path, isRoot)).ConfigureAwait(false)
             : default;
         if (failure is not null)
         {

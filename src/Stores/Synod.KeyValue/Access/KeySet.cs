@@ -27,6 +27,9 @@ internal sealed class KeySet
 
     public static KeySet Empty { get; } = new([]);
 
+    /// <summary>The merged intervals in key order. The caller must not change their bytes.</summary>
+    public IReadOnlyList<(byte[] First, byte[]? End)> Parts => _parts;
+
     /// <summary>Whether the set has every possible key.</summary>
     public bool IsEverything => _parts is [([] or [0], null)];
 

@@ -44,6 +44,12 @@ internal sealed class Rights
     /// <summary>The failure of a request that these rights do not allow.</summary>
     public Failure Refusal { get; private init; } = Failure.NotAllowed;
 
+    /// <summary>The keys that permissions open for reading. Root needs none.</summary>
+    public KeySet ReadableKeys => _readable;
+
+    /// <summary>The keys that permissions open for changes. Root needs none.</summary>
+    public KeySet WritableKeys => _writable;
+
     /// <summary>Whether the caller may read every key.</summary>
     public bool MayReadAll => IsRoot || _readable.IsEverything;
 
