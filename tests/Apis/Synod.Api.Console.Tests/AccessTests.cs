@@ -2,7 +2,10 @@ namespace Synod.Api.Console.Tests;
 
 public sealed class AccessTests(Site site) : BrowserTest(site)
 {
-    private static readonly string[] DataPaths = ["status", "events", "registers", "objects", "buckets", "tree"];
+    private static readonly string[] DataPaths =
+        ["status", "events", "user", "registers", "objects", "buckets", "tree"];
+
+    private static readonly string[] RootPaths = ["objects?group=objects-1&oid=0", "buckets?key=a/b", "tree?key=/"];
 
     [Fact]
     public async Task With_users_an_open_console_asks_for_a_login_and_shows_only_what_the_user_may_read()
@@ -13,7 +16,8 @@ public sealed class AccessTests(Site site) : BrowserTest(site)
         await CallAsync("auth/user/add", new { name = "ann", password = "hers" });
         await CallAsync("auth/role/add", new { name = "own" });
         await CallAsync(
-            "auth/role/grant", new { name = "own", perm = new { key = Bytes("a"), range_end = Bytes("b") } });
+            "auth/role/grant",
+            new { name = "own", perm = new { permType = 2, key = Bytes("a"), range_end = Bytes("b") } });
         await CallAsync("auth/user/grant", new { user = "ann", role = "own" });
         await Page.GotoAsync("/#keys");
         await SeeAsync("Keys", "h1");
@@ -25,19 +29,22 @@ public sealed class AccessTests(Site site) : BrowserTest(site)
             await SeeAsync("authentication failed");
             await AssertAccessibleAsync();
             await LogInAsync("hers");
-            await SeeAsync("Enter a prefix that your roles may read");
-            await Page.GetByLabel("Prefix").PressSequentiallyAsync("a\n");
+            await SeeAsync("Logged in as ann", "header");
             await SeeAsync("ann", "table");
             await Button("Watch").ClickAsync();
             await SeeAsync("Watching a");
             await Button("ann").ClickAsync();
+            await Button("Edit").ClickAsync();
             await Page.Locator("textarea").FillAsync("unsaved");
             var root = await CallAsync("auth/authenticate", new { name = "root", password = "secret" });
             await CallAsync("auth/user/changepw", new { name = "ann", password = "new" }, (string)root["token"]!);
             await LogInAsync("new");
             await Expect(Page.Locator("textarea")).ToHaveValueAsync("unsaved");
-            await Page.GotoAsync("/#registers");
+            await Page.GotoAsync("/#buckets");
             await SeeAsync("needs the role root");
+            var ann = await Page.EvaluateAsync<string>("sessionStorage['synod-token']");
+            await Assert.AllAsync(
+                RootPaths, async path => Assert.Equal(403, await StatusAsync("console/" + path, token: ann)));
             Assert.Empty(await Page.Context.CookiesAsync());
             await Button("Log out").ClickAsync();
             await SeeAsync("Log in", "h1");
@@ -77,11 +84,12 @@ public sealed class AccessTests(Site site) : BrowserTest(site)
         await Button("Log in").ClickAsync();
     }
 
-    private async Task<int> StatusAsync(string path, string? host = null, string? origin = null)
+    private async Task<int> StatusAsync(string path, string? host = null, string? origin = null, string token = "")
     {
         using var request =
             new HttpRequestMessage(origin is null ? HttpMethod.Get : HttpMethod.Post, $"{Dev.UrlOf(1)}/{path}");
         request.Headers.Host = host;
+        request.Headers.TryAddWithoutValidation("Authorization", token);
         request.Headers.Add("Origin", origin is null ? [] : new[] { origin });
         using var answer = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         return (int)answer.StatusCode;

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Threading.Channels;
 using Synod.Hosting.Product;
 
@@ -30,6 +29,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
             await SeeAsync(text);
             await Expect(Page.Locator("main img")).ToHaveCountAsync(0);
             await AssertAccessibleAsync();
+            await AssertNothingIsOutOfViewOnAPhoneAsync();
         }
         await Page.GotoAsync("/#leases");
         await Button("Revoke abc").ClickAsync();
@@ -46,6 +46,11 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await SeeAsync("unreachable", "[data-member=n3]");
         await Dev.PressAsync("1", "no quorum");
         await SeeAsync("Open n2", "#offline");
+        await SeeAsync("What you see is from", "#offline");
+        await Expect(Page.Locator(".outlook b")).ToHaveTextAsync(["Unknown", "Unknown", "Unknown", "Unknown"]);
+        await Expect(Page.Locator(".tiles b").First).ToHaveTextAsync("unknown");
+        await Link("Groups").ClickAsync();
+        await Expect(Page.Locator("tbody tr").First).ToContainTextAsync("keysunknownunknown");
         await Dev.PressAsync("13", "leads, 3 of 3 up");
         await SeeAsync("Healthy", "#health");
     }
@@ -57,19 +62,20 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await Button("Watch").ClickAsync();
         await SeeAsync("Watching edit/ä");
         await Button("New key").ClickAsync();
-        await SaveAsync("one");
+        await Page.Locator("textarea").FillAsync("one");
+        await Button("Save").ClickAsync();
         await SeeAsync("one", "[aria-label=History]");
         await PutAsync("edit/ä", Markup);
         await SeeAsync(Markup, ".feed");
-        await SaveAsync("stale");
+        await EditAsync("stale");
         await SeeAsync("Another client has changed this key");
         await Button("edit/ä").ClickAsync();
         await SeeAsync(Markup, "[aria-label=History]");
-        await SaveAsync("three");
-        await Expect(Page.Locator("[aria-label=History] code")).ToHaveTextAsync(["three", Markup, "one"]);
+        await EditAsync("three");
+        await Expect(Page.Locator("[aria-label=History] ins")).ToHaveTextAsync(["three", Markup]);
         await AssertAccessibleAsync();
         await Button("Delete").ClickAsync();
-        await SeeAsync("No keys here");
+        await SeeAsync("No key begins with edit/ä.");
     }
 
     [Fact]
@@ -78,8 +84,9 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await CallAsync("kv/put", new { key = Bytes("binary"), value = "/wAN" });
         await ShowKeysAsync("binary");
         await Button("binary").ClickAsync();
+        await Button("Edit").ClickAsync();
         await Button("Save").ClickAsync();
-        await Expect(Page.Locator("[aria-label=History] code")).ToHaveTextAsync([@"\xff\x00\x0d", @"\xff\x00\x0d"]);
+        await Expect(Page.Locator("[aria-label=History] li")).ToContainTextAsync(["The same value", @"\xff\x00\x0d"]);
     }
 
     [Theory]
@@ -118,9 +125,9 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await Button("Up").ClickAsync();
         await Button("tree/b&#+ ä/").ClickAsync();
         await Button(Odd).ClickAsync();
-        await Page.GetByRole(AriaRole.Link, new() { Name = "Link to this key" }).ClickAsync();
+        await SeeValueAsync("value of " + Odd);
         await Page.ReloadAsync();
-        await Expect(Page.Locator("textarea")).ToHaveValueAsync("value of " + Odd);
+        await SeeValueAsync("value of " + Odd);
         await Expect(names).ToHaveTextAsync([Odd, Odd + "2"]);
         await Page.GotoAsync("/#keys?key=tree/none");
         await SeeAsync("There is no key tree/none.");
@@ -130,6 +137,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
     public async Task Collections_show_their_content_as_text()
     {
         var text = new string('x', 150);
+        var start = text[..60] + "…";
         await RedisAsync($"HSET content/hash a {text} b {text} \"{Markup}\" 1", ":3");
         await RedisAsync("RPUSH content/list b a", ":2");
         await RedisAsync("SADD content/set m", ":1");
@@ -137,14 +145,33 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await Page.GotoAsync("/#registers?prefix=content/");
         foreach (var (key, cells) in new (string, string[])[]
         {
-            ("hash", ["a", text, "b", text, Markup, "1"]), ("list", ["0", "b", "1", "a"]), ("set", ["m"]),
+            ("hash", ["a", start, "b", start, Markup, "1"]), ("list", ["0", "b", "1", "a"]), ("set", ["m"]),
             ("ranks", ["m", "-1.5"]),
         })
         {
-            await Button($"Open content/{key}").ClickAsync();
+            await Button($"content/{key}").ClickAsync();
             await Expect(Page.Locator("[aria-label=Content] td")).ToHaveTextAsync(cells);
         }
         await AssertAccessibleAsync();
+    }
+
+    [Fact]
+    public async Task A_lock_is_freed_by_a_button_at_its_holder_after_a_warning_about_its_other_keys()
+    {
+        await CallAsync("lease/grant", new { ID = 0x51, TTL = 3600 });
+        await CallAsync("lease/grant", new { ID = 0x52, TTL = 3600 });
+        await PutAsync("stuck/51", "", 0x51);
+        await PutAsync("services/worker", "", 0x51);
+        await PutAsync("stuck/52", "", 0x52);
+        var question = "";
+        Page.Dialog += (_, dialog) => question = dialog.Message;
+        await Page.GotoAsync("/#locks?prefix=stuck");
+        await Button("Release stuck/51").ClickAsync();
+        await Expect(Button("Release stuck/52")).ToBeVisibleAsync();
+        Assert.Contains("also deletes 1 other key, such as services/worker", question, StringComparison.Ordinal);
+        Assert.Null(await GetAsync("services/worker"));
+        await Button("Release stuck/52").ClickAsync();
+        await SeeAsync("No locks below stuck.");
     }
 
     [Fact]
@@ -178,6 +205,7 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await Page.RouteAsync("**/kv/txn", route => held.Writer.TryWrite(route));
         await ShowKeysAsync("slow/");
         await Button("slow/a").ClickAsync();
+        await Button("Edit").ClickAsync();
         await Button("Save").DblClickAsync();
         await Button("slow/b").ClickAsync();
         await SeeAsync("slow/b", "[aria-label='Selected key']");
@@ -214,6 +242,16 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         }
     }
 
+    /// <summary>A menu or a table can scroll sideways within a page that is narrow enough.</summary>
+    private async Task AssertNothingIsOutOfViewOnAPhoneAsync()
+    {
+        await Page.SetViewportSizeAsync(360, 800);
+        Assert.Empty(await Page.EvaluateAsync<string[]>("""
+            [...document.querySelectorAll('nav a, td')].filter(each => each.getBoundingClientRect().right > 360)
+              .map(each => `${location.hash}: ${each.textContent}`)
+            """));
+    }
+
     private async Task ShowKeysAsync(string prefix, string page = "keys")
     {
         await Page.GotoAsync("/#" + page);
@@ -221,19 +259,5 @@ public sealed class ConsoleTests(Site site) : BrowserTest(site)
         await Page.Keyboard.TypeAsync(prefix + "\n");
     }
 
-    private async Task SaveAsync(string value)
-    {
-        await Page.Locator("textarea").FillAsync(value);
-        await Button("Save").ClickAsync();
-    }
-
     private Task SetRegisterAsync(string key) => RedisAsync($"SET \"{key}\" value", "+OK");
-
-    private async Task RedisAsync(string command, string answer)
-    {
-        using var redis = new TcpClient("127.0.0.1", Dev.RedisPort);
-        using var answers = new StreamReader(redis.GetStream());
-        await redis.GetStream().WriteAsync(Bytes($"{command}\r\n"));
-        Assert.Equal(answer, await answers.ReadLineAsync());
-    }
 }

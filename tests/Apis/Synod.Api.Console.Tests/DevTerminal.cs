@@ -20,6 +20,8 @@ public sealed class DevTerminal : IAsyncLifetime
 
     public string S3Url => $"http://127.0.0.1:{_firstPort + 6_621}";
 
+    public string ZeoUrl => $"zeo://127.0.0.1:{_firstPort + 5_721}";
+
     public string UrlOf(int node) => $"http://127.0.0.1:{_firstPort + (node == 1 ? 0 : node * 10_000)}";
 
     public async ValueTask InitializeAsync()

@@ -24,7 +24,7 @@ public sealed class RowEditorTests(Site site) : BrowserTest(site), IDisposable
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("synod-editor-");
     private readonly CollectedLog _log = new(static () => { });
 
-    private ILocator Value => Page.Locator("textarea");
+    private ILocator Draft => Page.Locator("textarea");
 
     public void Dispose() => _directory.Delete(recursive: true);
 
@@ -35,21 +35,28 @@ public sealed class RowEditorTests(Site site) : BrowserTest(site), IDisposable
         var billing = app.Services.GetRequiredService<Replicated<Billing>>();
         await OpenAsync(app, "sue");
         await Page.GetByLabel("Key", new() { Exact = true }).FillAsync(Key);
-        await Value.FillAsync($$"""{"Code":"A","Total":{{Total}},"Stage":0,"Items":[],"Deu":null}""");
+        await Draft.FillAsync($$"""{"Code":"A","Total":{{Total}},"Stage":0,"Items":[],"Deu":null}""");
         await Button("Save").ClickAsync();
         await SeeAsync("'Deu'", "#problem");
         await ReplaceAsync("Deu", "Due");
         await SeeAsync(Key, "main h2");
+        await SeeAsync("Logged in as sue", "header");
+        await Page.ReloadAsync();
+        await Expect(Value).ToContainTextAsync($"\"Total\": {Total}");
         await AssertAccessibleAsync();
 
         // The same edit is sent twice, as if another user had been faster.
         await Page.RouteAsync("**/rows/edit", SendTwiceAsync, new() { Times = 1 });
+        await Button("Edit").ClickAsync();
         await ReplaceAsync("\"A\"", "\"B\"");
         await SeeAsync("has changed since it was read", "#problem");
         Assert.Equal(("B", Total), await billing.ReadAsync(s => (s.Bills[Key].Code, s.Bills[Key].Total)));
 
+        await Link("Usage").ClickAsync();
+        await Page.Locator(".bars a", new() { HasText = "billing/" }).ClickAsync();
+        await Page.Locator(".bars a", new() { HasText = "billing/bills" }).ClickAsync();
         await Button(Key).ClickAsync();
-        await Page.WaitForFunctionAsync("() => document.querySelector('textarea').defaultValue.includes('\"B\"')");
+        await Expect(Value).ToContainTextAsync("\"B\"");
         await Button("Delete").ClickAsync();
         await SeeAsync($"There is no row {Key}.");
         Assert.Equal(0, await billing.ReadAsync(s => s.Bills.Count));
@@ -69,7 +76,7 @@ public sealed class RowEditorTests(Site site) : BrowserTest(site), IDisposable
         await using var app = await StartAsync();
         await OpenAsync(app, "bob");
         await SeeAsync("An edit needs a user of the policy repair.");
-        await Expect(Value).Not.ToBeEditableAsync();
+        await Expect(Draft).ToHaveCountAsync(0);
         Assert.Equal(403, await PostAsync());
 
         // The other port is the same site, so the browser sends the cookie. The application's CORS allows it too.
@@ -117,13 +124,13 @@ public sealed class RowEditorTests(Site site) : BrowserTest(site), IDisposable
     {
         await Page.GotoAsync($"{app.Urls.First()}/login/{user}");
         await Page.GotoAsync($"{app.Urls.First()}/synod/#tables");
-        await Button("bills").ClickAsync();
+        await Link("bills").ClickAsync();
         await Button("New row").ClickAsync();
     }
 
     private async Task ReplaceAsync(string from, string to)
     {
-        await Value.FillAsync((await Value.InputValueAsync()).Replace(from, to, StringComparison.Ordinal));
+        await Draft.FillAsync((await Draft.InputValueAsync()).Replace(from, to, StringComparison.Ordinal));
         await Button("Save").ClickAsync();
     }
 }

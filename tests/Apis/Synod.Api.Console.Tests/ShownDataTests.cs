@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 
 namespace Synod.Api.Console.Tests;
@@ -22,7 +21,7 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
     [Fact]
     public async Task The_tree_shows_children_in_pages_and_hides_protected_data()
     {
-        using var filling = Process.Start("/usr/bin/python3", ["-c", $"""
+        await Programs.PythonAsync($"""
             from kazoo.client import KazooClient
             from kazoo.security import make_digest_acl
             client = KazooClient("127.0.0.1:{Dev.ZooKeeperPort}", timeout=40)
@@ -30,16 +29,14 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
             for number in range(10, 36):
                 client.create("/app/" + str(number), b"<b>open</b>", makepath=True)
             client.create("/app/secret", b"hidden", acl=[make_digest_acl("ann", "hers", all=True)])
-            """]);
-        await filling.WaitForExitAsync();
-        Assert.Equal(0, filling.ExitCode);
+            """);
         await Page.GotoAsync("/#tree");
-        await Button("/app").ClickAsync();
+        await Button("27 nodes below /app").ClickAsync();
         await SeeAsync("/app/10");
         await Button("Next").ClickAsync();
         await Expect(Page.Locator("td:nth-child(3)")).ToHaveTextAsync(["<b>open</b>", "protected by its ACL"]);
         await AssertAccessibleAsync();
-        await Button("Up to /").ClickAsync();
+        await Button("Up").ClickAsync();
         await SeeAsync("/zookeeper");
     }
 
@@ -144,12 +141,5 @@ public sealed class ShownDataTests(Site site) : BrowserTest(site)
         ]);
         await Expect(Page.GetByLabel("Copied to n1")).ToHaveAttributeAsync("max", "8");
         await AssertAccessibleAsync();
-    }
-
-    private async Task PutToS3Async(string path, string content)
-    {
-        using var body = new StringContent(content);
-        using var answer = await Http.PutAsync(new Uri($"{Dev.S3Url}/{path}"), body);
-        answer.EnsureSuccessStatusCode();
     }
 }

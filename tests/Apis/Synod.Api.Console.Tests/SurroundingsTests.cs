@@ -18,9 +18,9 @@ public sealed class SurroundingsTests(Site site) : BrowserTest(site)
             ? route.FulfillAsync(new() { Body = earlier.ToJsonString() })
             : route.ContinueAsync());
         await Button("restored").ClickAsync();
-        await Expect(Page.Locator("textarea")).ToHaveValueAsync("seen");
+        await SeeValueAsync("seen");
         await Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.Wait });
-        await Button("Save").ClickAsync();
+        await EditAsync("mine");
         await SeeAsync("Another client has changed this key");
     }
 
@@ -30,11 +30,12 @@ public sealed class SurroundingsTests(Site site) : BrowserTest(site)
         await PutAsync("draft", "");
         await ShowKeyAsync("draft");
         await Button("draft").ClickAsync();
+        await Button("Edit").ClickAsync();
         await Page.Locator("textarea").FillAsync("unsaved");
         await Page.EvaluateAsync("window.asked = 0; window.confirm = () => !++asked; 0");
         await Button("New key").ClickAsync();
         await Page.GetByRole(AriaRole.Link, new() { Name = "Groups" }).ClickAsync();
-        await Page.WaitForFunctionAsync("() => asked === 2 && location.hash === '#keys?prefix=draft'");
+        await Page.WaitForFunctionAsync("() => asked === 2 && location.hash === '#keys?prefix=draft&key=draft'");
         await Expect(Page.Locator("textarea")).ToHaveValueAsync("unsaved");
     }
 

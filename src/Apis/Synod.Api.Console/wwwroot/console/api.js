@@ -13,19 +13,26 @@ const urlOf = path => new URL(path, location.origin + location.pathname);
 
 export const token = () => session.getItem(TOKEN);
 
+/** The gateway words its errors as etcd does. */
+function plain(message) {
+  const reason = message.replace(/^rpc error: code = \w+ desc = /, '').replace('etcdserver: ', '');
+  return reason === 'permission denied' ? 'Your user has no permission for this.' : reason;
+}
+
 async function request(path, options, ownHeaders) {
   const headers = { ...ownHeaders, ...token() && { Authorization: token() } };
   const answer = await fetch(urlOf(path), { headers, signal: AbortSignal.timeout(REQUEST_MS_MAX), ...options });
   if (answer.ok) return answer;
   const isJson = answer.headers.get('Content-Type')?.includes('json');
   const message = isJson ? (await answer.json()).message : `HTTP status ${answer.status}`;
-  throw Object.assign(new Error(message.replace('etcdserver: ', '')), { status: answer.status });
+  throw Object.assign(new Error(plain(message)), { status: answer.status, isExplained: isJson });
 }
 
 /** Calls the JSON gateway. Keys and values are Base64, and 64-bit numbers are strings. */
 export const call = async (path, body = {}) =>
   (await request(`v3/${path}`, { method: 'POST', body: JSON.stringify(body) })).json();
-export const read = async (path, query) => (await request(`console/${path}?${new URLSearchParams(query)}`)).json();
+export const get = async (path, query) => (await request(`${path}?${new URLSearchParams(query)}`)).json();
+export const read = (path, query) => get(`console/${path}`, query);
 export const post = async (path, body) =>
   (await request(`console/${path}`, { method: 'POST', body }, { 'Content-Type': 'application/json' })).json();
 
@@ -84,23 +91,33 @@ export async function* reports(wantsStream) {
   }
 }
 
-/** Watches a range until the signal ends it. */
-export function watch(range, signal, onEvents, onEnd) {
+/**
+ * Watches ranges until the signal ends it. onProgress runs when all events up to now have arrived.
+ * onEnd gets the reason, and the revision of the compaction that has caused it, or 0.
+ */
+export function watch(ranges, signal, { onEvents, onProgress, onEnd }) {
   const socket = new WebSocket(urlOf('v3/watch').href.replace(/^http/, 'ws'), token() ? ['Bearer', token()] : []);
+  const send = message => socket.send(JSON.stringify(message));
   let isAnswered = true;
   // A connection can die without a notice, and proxies close idle ones. So the node has to answer regularly.
   const probes = setInterval(() => {
     if (!isAnswered) return onEnd('the node does not answer');
     isAnswered = false;
-    if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ progress_request: {} }));
+    if (socket.readyState === WebSocket.OPEN) send({ progress_request: {} });
   }, REQUEST_MS_MAX);
-  socket.onopen = () => socket.send(JSON.stringify({ create_request: range }));
+  socket.onopen = () => ranges.forEach(range => send({ create_request: range }));
   socket.onclose = () => signal.aborted || onEnd('the connection was closed');
   socket.onmessage = ({ data }) => {
     const { result, error } = JSON.parse(data);
     isAnswered = true;
-    if (!result || result.canceled) onEnd(result?.cancel_reason ?? error?.message ?? 'the node has cancelled it');
-    else if (result.created || result.events) onEvents(result.events ?? []);
+    if (!result || result.canceled) {
+      onEnd(plain(result?.cancel_reason ?? error?.message ?? 'the node has cancelled it'), Number(result?.compact_revision ?? 0));
+    } else if (result.created || result.events) {
+      onEvents(result.events ?? []);
+      if (result.created && onProgress) send({ progress_request: {} });
+    } else {
+      onProgress?.();
+    }
   };
   signal.addEventListener('abort', () => {
     clearInterval(probes);

@@ -1,6 +1,6 @@
 // Lists keys as folders: keys that agree up to the next slash after the prefix become one row.
-import { call } from './api.js';
 import { decode, encode, keyAfter, rangeOf } from './format.js';
+import { readRange } from './user.js';
 import { ROWS_MAX } from './widgets.js';
 
 /** The folder of a key below a prefix; null if it has none, or if the prefix field could not hold its name. */
@@ -17,7 +17,7 @@ export async function listFolder(prefix, from) {
   const rows = [];
   let next = from ?? range.key;
   while (next && rows.length < ROWS_MAX) {
-    const { kvs = [], more } = await call('kv/range', { ...range, key: next, limit: ROWS_MAX + 1, keys_only: true });
+    const { kvs, more } = await readRange({ ...range, key: next, limit: ROWS_MAX + 1, keys_only: true });
     const folders = kvs.map(kv => folderOf(kv.key, prefix));
     // A folder with one key shows that key. Whether the last key is alone, only the next request can tell.
     const decided = more ? kvs.length - 1 : kvs.length;

@@ -3,11 +3,17 @@
 import { byId, fill, h, markNavigation, route, say, startHeader } from './shared/dom.js';
 import { logIn, logOut, reports, token } from './api.js';
 import { cluster, healthOf, take } from './cluster.js';
-import { action, hasUnsavedText, heading, mayDiscardText } from './widgets.js';
+import { clock } from './format.js';
+import { loadUser, mayOpen, user } from './user.js';
+import { action, card, empty, hasUnsavedText, heading, mayDiscardText } from './widgets.js';
 import { overview } from './pages/overview.js';
 import { alarms, check, groups, members } from './pages/tables.js';
 import { keys } from './pages/keys.js';
-import { buckets, objects, registers, tree } from './pages/stores.js';
+import { buckets } from './pages/buckets.js';
+import { objects } from './pages/objects.js';
+import { registers } from './pages/registers.js';
+import { tree } from './pages/tree.js';
+import { usage } from './pages/usage.js';
 import { tables } from './pages/rows.js';
 import { elections, leases, locks } from './pages/coordination.js';
 import { schedules } from './pages/schedules.js';
@@ -17,15 +23,20 @@ const POLLING_MS = 300000;
 const STORE_PAGES = ['tables', 'registers', 'objects', 'buckets', 'tree'];
 const pages = {
   overview, members, groups, alarms, check, keys, tables, registers, objects, buckets, tree, leases, locks, elections,
-  schedules,
+  schedules, usage,
 };
 let page, leaving;
+
+const closedPage = () => ({
+  content: [heading('Not permitted'), card(null, empty(`This page needs the role root, which the user ${user.name} lacks.`))],
+  update() {},
+});
 
 function openPage() {
   const name = Object.hasOwn(pages, route().page) ? route().page : 'overview';
   leaving?.abort();
   leaving = new AbortController();
-  page = pages[name](leaving.signal);
+  page = mayOpen(name) ? pages[name](leaving.signal) : closedPage();
   markNavigation(name);
   say(byId('problem'), '');
   fill(byId('page'), page.content);
@@ -43,18 +54,24 @@ function showHealth(text, tone) {
   byId('logout').hidden = !token();
 }
 
-function showReport(report) {
+function showUser() {
+  byId('user').hidden = !user.name;
+  fill(byId('user'), h('span', { class: 'muted' }, 'Logged in as '), h('b', {}, user.name));
+}
+
+function showReport(report, hasOtherRights) {
   const isOtherCluster = cluster.report && cluster.report.cluster !== report.cluster;
   take(report);
   say(byId('offline'), '');
   say(byId('node'), report.name);
   for (const part of document.querySelectorAll('nav .learn')) part.hidden = !report.hasExplorer;
   for (const name of STORE_PAGES) {
-    document.querySelector(`nav [href="#${name}"]`).hidden = report.stores?.every(store => store.page !== name) ?? false;
+    document.querySelector(`nav [href="#${name}"]`).hidden = !mayOpen(name)
+      || (report.stores?.every(store => store.page !== name) ?? false);
   }
   showHealth(...healthOf(report));
   if (isOtherCluster) history.replaceState(null, '', `#${route().page}`); // Otherwise a linked key would open again.
-  if (page && !isOtherCluster) updatePage();
+  if (page && !isOtherCluster && (!hasOtherRights || hasUnsavedText())) updatePage();
   else openPage();
   if (isOtherCluster) say(byId('problem'), `This address now leads to another cluster, ${report.cluster}.`);
 }
@@ -66,6 +83,7 @@ function showOffline(error) {
   cluster.isOnline = false;
   showHealth('Disconnected', 'bad');
   fill(byId('offline'), error.status ? error.message : 'This node does not answer. The console keeps trying.',
+    page && ` What you see is from ${clock(report.time)}.`,
     others.map(member => h('a', { href: member.clientUrls[0] }, `Open ${member.name}`)));
   page?.update(report);
 }
@@ -74,6 +92,7 @@ const showLogin = () => new Promise(done => {
   const name = h('input', { autocomplete: 'username', required: true });
   const password = h('input', { type: 'password', autocomplete: 'current-password' });
   say(byId('offline'), '');
+  byId('user').hidden = true;
   showHealth('Not logged in', '');
   fill(byId('page'),
     h('form', { class: 'card stack login', onsubmit: action(() => logIn(name.value, password.value).then(done)) },
@@ -95,6 +114,7 @@ async function askForLogin() {
 // A hidden tab leaves its stream to the visible ones.
 async function follow() {
   let pollsUntil = 0;
+  let rightsOf;
   while (true) {
     if (document.hidden) await new Promise(shown => addEventListener('visibilitychange', shown, { once: true }));
     const wantsStream = Date.now() >= pollsUntil;
@@ -102,12 +122,17 @@ async function follow() {
     try {
       for await (const report of reports(wantsStream)) {
         hasReported = true;
-        queueMicrotask(() => showReport(report)); // A bug in a page must not look like a dead node.
+        const rights = `${report.cluster} ${report.accessRevision}`;
+        const hasOtherRights = rights !== rightsOf && await loadUser();
+        if (rights !== rightsOf) showUser();
+        rightsOf = rights;
+        queueMicrotask(() => showReport(report, hasOtherRights)); // A bug in a page must not look like a dead node.
         if (document.hidden) break;
       }
     } catch (error) {
       if (error.status === 401) {
         await askForLogin();
+        rightsOf = null;
         continue;
       }
       // A proxy that buffers answers delivers no event, and the node has a limit of streams. Single reports still work.

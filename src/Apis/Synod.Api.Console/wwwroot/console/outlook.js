@@ -1,6 +1,7 @@
 // The first questions of an operator. The node decides which answers need attention.
 import { h } from './shared/dom.js';
-import { number, size } from './format.js';
+import { cluster } from './cluster.js';
+import { clock, number, size } from './format.js';
 
 const DAY_MS = 86_400_000;
 const minuteOf = time => `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
@@ -29,9 +30,12 @@ function certificate({ time, outlook: { certificate: next } }) {
 
 const QUESTIONS = { 'Spare failures': spares, 'Free room': room, 'Last backup': lastBackup, 'Next certificate to end': certificate };
 
+/** The last report of a silent node says nothing about the present. That node may be the member that has failed. */
+const unknown = (report, [value]) => ['Unknown', `${value} at ${clock(report.time)}`];
+
 // During an upgrade, a proxy can switch to a member whose report lacks these fields.
 export const outlook = report => report.outlook && Object.entries(QUESTIONS).map(([name, answer]) => {
-  const [value, detail, needsAttention] = answer(report);
+  const [value, detail, needsAttention] = cluster.isOnline ? answer(report) : unknown(report, answer(report));
   return h('div', { class: needsAttention ? 'card attention' : 'card' },
     h('span', { class: 'muted' }, name), h('b', {}, value),
     h('span', { class: 'muted' }, detail), needsAttention && h('a', { href: '#check' }, 'What to do'));

@@ -8,10 +8,16 @@ export const card = (title, ...content) => h('section', { class: 'card stack' },
 export const heading = (title, text) => h('div', {}, h('h1', {}, title), h('p', { class: 'muted' }, text));
 export const empty = text => h('p', { class: 'empty' }, text);
 
-export const table = (name, columns, rows, ifEmpty) => !rows.length ? empty(ifEmpty)
-  : h('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': name }, h('table', {},
+const tableOf = layout => (name, columns, rows, ifEmpty) => !rows.length ? empty(ifEmpty)
+  : h('div', { class: `scroll ${layout}`, tabindex: 0, role: 'group', 'aria-label': name }, h('table', {},
     h('thead', {}, h('tr', {}, columns.map(column => h('th', { scope: 'col' }, column)))),
-    h('tbody', {}, rows.map(cells => h('tr', {}, cells.map(cell => h('td', {}, cell)))))));
+    h('tbody', {}, rows.map(cells => h('tr', {}, cells.map((cell, i) => h('td', { 'data-label': columns[i] }, h('div', {}, cell))))))));
+
+/** Where room is short, each cell gets a line of its own. */
+export const table = tableOf('stacking');
+/** For entries that open. Where room is short, only the first two columns stay. */
+export const listing = tableOf('listing');
+export const noMatch = (noun, prefix) => prefix ? `No ${noun} begins with ${prefix}.` : `No ${noun}s here yet.`;
 
 // Replacing such content would drop the selection, or the click that has begun.
 const isInUse = element => element.matches(':active')
@@ -37,6 +43,21 @@ export const action = work => async event => {
     byId('problem').scrollIntoView({ block: 'nearest' });
   }
 };
+
+/** Runs a change while nothing in an element can be typed or pressed. So no further change gets lost or sent twice. */
+export async function whileLocked(element, work) {
+  const focused = element.contains(document.activeElement) && document.activeElement;
+  const controls = [...element.querySelectorAll(':enabled')];
+  controls.forEach(control => { control.disabled = true; });
+  element.ariaBusy = true;
+  try {
+    await work();
+  } finally {
+    controls.forEach(control => { control.disabled = false; });
+    element.ariaBusy = null;
+    if (focused && document.activeElement === document.body) focused.focus({ preventScroll: true });
+  }
+}
 
 /** A list that loads one page at a time. load(cursor) returns its content, and the next cursor if more follows. */
 export function pagedList(load) {
@@ -75,17 +96,33 @@ export function pagedList(load) {
   };
 }
 
-/** The address of the present page with these parameters. Empty ones are left out. */
-export function linkTo(parameters) {
-  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value)).toString();
-  return `#${route().page}${query && '?'}${query.replaceAll('%2F', '/')}`;
+/** Pages for entries that are loaded already. show(places) returns the content for the places of one page. */
+export function pagesOf(count, show) {
+  const list = pagedList(async (from = 0) => ({
+    next: from + ROWS_MAX < count ? from + ROWS_MAX : null,
+    content: show(Array.from({ length: Math.min(ROWS_MAX, count - from) }, (_, i) => from + i)),
+  }));
+  list.reload();
+  return list.element;
 }
 
-/** A form for a prefix, which the address has too. Its property submitted is the prefix in use, and show() sets it. */
+/** The address of a page with these parameters. Empty ones are left out. */
+export function linkTo(parameters, page = route().page) {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value)).toString();
+  return `#${page}${query && '?'}${query.replaceAll('%2F', '/')}`;
+}
+
+/** The present address with some parameters replaced. */
+export const linkWith = parameters => linkTo({ ...Object.fromEntries(route().parameters), ...parameters });
+
+/**
+ * A form for a prefix, which the address has too. Its property submitted is the prefix in use, and show() sets it.
+ * startAt() sets the prefix for an address that has none.
+ */
 export function prefixForm(onChange, ...more) {
   const input = h('input', { type: 'search', class: 'grow', 'aria-label': 'Prefix', placeholder: 'Prefix (press /)' });
   const onsubmit = action(() => {
-    const address = linkTo({ prefix: input.value });
+    const address = linkWith({ prefix: input.value });
     if (address !== location.hash) history.pushState(null, '', address);
     form.submitted = input.value;
     return onChange();
@@ -95,6 +132,9 @@ export function prefixForm(onChange, ...more) {
     input.value = prefix;
     form.requestSubmit();
   };
-  input.value = route().parameters.get('prefix') ?? '';
-  return Object.assign(form, { submitted: input.value, show });
+  const startAt = prefix => {
+    input.value = route().parameters.get('prefix') || prefix || '';
+    return Object.assign(form, { submitted: input.value });
+  };
+  return Object.assign(startAt(''), { show, startAt });
 }

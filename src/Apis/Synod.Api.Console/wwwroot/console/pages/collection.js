@@ -1,17 +1,19 @@
 // The content of a hash, list, set or sorted set; see Entries in Synod.Api.Redis for the format.
-import { h } from '../shared/dom.js';
-import { number, shown } from '../format.js';
-import { ROWS_MAX, code, pagedList, table } from '../widgets.js';
+import { button, fill, h } from '../shared/dom.js';
+import { number, preview } from '../format.js';
+import { viewer } from '../values/viewer.js';
+import { code, listing, pagesOf } from '../widgets.js';
 
-const text = bytes => code(shown(btoa(bytes)));
+const PREVIEW_BYTES_MAX = 200;
+
 const score = bytes => String(new DataView(Uint8Array.from(bytes, byte => byte.charCodeAt(0)).buffer).getFloat64(0, true));
 
-/** By the type of a register: its columns, the elements in a row, and the cells of a row. */
+/** By the type of a register: its columns, the elements in a row, and the cells of a row. text() makes a cell. */
 export const COLLECTIONS = {
-  hash: [['Field', 'Value'], 2, elements => elements.map(text)],
-  list: [['Index', 'Value'], 1, ([value], index) => [number(index), text(value)]],
-  set: [['Member'], 1, elements => elements.map(text)],
-  'sorted set': [['Member', 'Score'], 2, ([member, bytes]) => [text(member), score(bytes)]],
+  hash: [['Field', 'Value'], 2, (elements, text) => elements.map(text)],
+  list: [['Index', 'Value'], 1, ([value], text, index) => [number(index), text(value)]],
+  set: [['Member'], 1, (elements, text) => elements.map(text)],
+  'sorted set': [['Member', 'Score'], 2, ([member, bytes], text) => [text(member), score(bytes)]],
 };
 
 // After the type, each element has its length in groups of seven bits, and then its bytes.
@@ -32,11 +34,16 @@ export function collection(type, payload) {
   const [columns, width, cellsOf] = COLLECTIONS[type];
   const elements = elementsOf(payload);
   const count = elements.length / width;
-  const list = pagedList(async (from = 0) => ({
-    next: from + ROWS_MAX < count ? from + ROWS_MAX : null,
-    content: table('Content', columns, Array.from({ length: Math.min(ROWS_MAX, count - from) },
-      (_, i) => cellsOf(elements.slice((from + i) * width, (from + i + 1) * width), from + i))),
-  }));
-  list.reload();
-  return [h('p', { class: 'muted' }, `A ${type} of ${number(count)}`), list.element];
+  const opened = h('div', { class: 'stack', tabindex: -1 });
+  const open = bytes => {
+    fill(opened, viewer(btoa(bytes), { name: 'element' }));
+    opened.focus();
+  };
+  const text = bytes =>
+    button(code(preview(btoa(bytes.slice(0, PREVIEW_BYTES_MAX)), bytes.length) || '""'), () => open(bytes), { class: 'link' });
+  const rowOf = index => cellsOf(elements.slice(index * width, (index + 1) * width), text, index);
+  return [
+    h('p', { class: 'muted' }, `A ${type} of ${number(count)}. Select an element to read all of it.`),
+    pagesOf(count, places => listing('Content', columns, places.map(rowOf))), opened,
+  ];
 }

@@ -1,65 +1,51 @@
 import { button, h } from '../shared/dom.js';
-import { call } from '../api.js';
-import { decode, encode, hex, number, shown } from '../format.js';
-import { action, code, pagedList, table } from '../widgets.js';
+import { facts } from '../detail.js';
+import { encode, hex, number, shown } from '../format.js';
+import { mayWrite } from '../user.js';
+import { textOf } from '../values/forms.js';
+import { editable, valueForm } from '../values/value-form.js';
+import { viewer } from '../values/viewer.js';
+import { changeKey } from '../versions.js';
+import { action, code, mayDiscardText, whileLocked } from '../widgets.js';
+import { keyHistory } from './history.js';
 
-const VERSIONS_MAX = 5;
-const TITLE_CHARACTERS_MAX = 4096;
-
-/** Lists the versions of a key since its creation. Each one is read just below the revision of its successor. */
-function history({ key, mod_revision }) {
-  const list = pagedList(async (revision = mod_revision) => {
-    const rows = [];
-    try {
-      while (revision && rows.length < VERSIONS_MAX) {
-        const [kv] = (await call('kv/range', { key, revision })).kvs;
-        rows.push([number(kv.mod_revision), code(shown(kv.value))]);
-        revision = kv.version > 1 ? kv.mod_revision - 1 : null;
-      }
-    } catch (error) {
-      if (!error.message.includes('compacted')) throw error;
-      rows.push(['–', 'Older versions are compacted.']);
-      revision = null;
-    }
-    return { content: table('History', ['Revision', 'Value'], rows), next: revision };
-  });
-  list.reload();
-  return list.element;
+/** A text area turns each line end into LF. So it can edit a value only if all its line ends are alike. */
+function draftOf(base64 = '') {
+  const text = textOf(base64);
+  const lineEnd = text?.includes('\r\n') ? '\r\n' : '\n';
+  const lines = text?.split(lineEnd);
+  return lines?.every(line => !/[^\P{Cc}\t]/u.test(line))
+    ? { text: lines.join('\n'), stored: typed => encode(typed.replaceAll('\n', lineEnd)) }
+    : { text: base64, label: 'Value as Base64', stored: typed => typed.replace(/\s/g, '') };
 }
 
-/** Edits a key, or a new one if kv is absent. It never overwrites a change that the user has not seen. */
-export function editor(kv, prefix, onChanged) {
-  // A text area would change carriage returns and hide other control characters.
-  const isText = !/[^\P{Cc}\n\t]/u.test(decode(kv?.value) ?? '\0');
-  const name = h('input', { required: true, value: prefix });
-  const value = h('textarea', { rows: 4, spellcheck: 'false', 'aria-label': 'Value' }, isText ? decode(kv?.value) : kv.value);
-  let pending;
+export const newKeyForm = (prefix, onChanged) => valueForm({
+  newKey: prefix,
+  async save(text, name) {
+    await changeKey(encode(name), undefined, 'request_put', { value: encode(text) });
+    await onChanged(encode(name));
+  },
+});
 
-  // The second half of a double click would conflict with the first.
-  const change = (operation, fields) => pending ??= send(operation, fields).finally(() => { pending = null; });
-
-  async function send(operation, fields) {
-    const key = kv?.key ?? encode(name.value);
-    // After a restore or a fresh start, the same revision can have another value.
-    // The transaction does not compare values, because two large values exceed the limit of a request.
-    const current = kv && (await call('kv/range', { key })).kvs?.[0];
-    const { succeeded } = JSON.stringify(current) === JSON.stringify(kv) && await call('kv/txn', {
-      compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: kv?.mod_revision ?? 0 }],
-      success: [{ [operation]: { key, ...fields } }],
-    });
-    if (!succeeded) throw new Error(kv ? 'Another client has changed this key. Select it again.' : 'This key exists.');
+/** Shows and edits a key, which is absent if kv is. It never overwrites a change that the user has not seen. */
+export function editor(key, kv, onChanged) {
+  const element = h('div', { class: 'stack' });
+  const change = (operation, fields) => whileLocked(element, async () => {
+    await changeKey(key, kv, operation, fields);
     await onChanged(key);
-  }
-
-  const save = () => change('request_put', { value: isText ? encode(value.value) : value.value, lease: kv?.lease });
-  const remove = () => confirm(`Delete ${shown(kv.key)}?`) && change('request_delete_range');
-  return [
-    h('h2', {}, kv ? shown(kv.key, TITLE_CHARACTERS_MAX) : 'New key'),
-    h('form', { class: 'stack', onsubmit: action(save) },
-      !kv && h('label', {}, 'Key', name), h('label', {}, isText ? 'Value' : 'Value (binary, as Base64)', value),
-      h('div', { class: 'row' },
-        h('button', { class: 'primary' }, 'Save'), kv && button('Delete', action(remove), { class: 'danger' }),
-        kv?.lease && h('span', { class: 'muted' }, `Lease ${hex(kv.lease)}`))),
-    kv && [h('h3', {}, 'History'), history(kv)],
+  });
+  const put = value => change('request_put', { value, lease: kv?.lease });
+  const remove = () => confirm(`Delete ${shown(key)}?`) && change('request_delete_range');
+  const { stored, ...draft } = draftOf(kv?.value);
+  const isWritable = mayWrite(key);
+  const present = () => [
+    facts({ Version: number(kv.version), Revision: number(kv.mod_revision), Lease: kv.lease && code(hex(kv.lease)) }),
+    editable(viewer(kv.value, { name: shown(key) }), isWritable && { ...draft, save: typed => put(stored(typed)) },
+      isWritable ? button('Delete', action(remove), { class: 'danger' })
+        : h('span', { class: 'muted' }, 'You may only read this key.')),
   ];
+  element.append(
+    ...kv ? present() : [h('p', { class: 'notice' }, `There is no key ${shown(key)}.`)],
+    ...keyHistory(key, kv, isWritable && (value => mayDiscardText() && put(value))));
+  return element;
 }

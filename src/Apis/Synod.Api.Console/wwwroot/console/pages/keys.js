@@ -1,13 +1,19 @@
-import { badge, button, fill, h, route, say } from '../shared/dom.js';
-import { call, watch } from '../api.js';
+import { badge, button, fill, h, say } from '../shared/dom.js';
+import { watch } from '../api.js';
+import { browser, detailPane } from '../detail.js';
 import { listFolder } from '../folders.js';
-import { decode, encode, number, rangeOf, shown } from '../format.js';
-import { action, card, code, empty, heading, linkTo, mayDiscardText, pagedList, prefixForm, table } from '../widgets.js';
-import { editor } from './editor.js';
+import { encode, number, rangeOf, shown } from '../format.js';
+import { prefixes, readableIn, user } from '../user.js';
+import { readKey } from '../versions.js';
+import { card, code, empty, heading, listing, noMatch, pagedList, prefixForm } from '../widgets.js';
+import { editor, newKeyForm } from './editor.js';
 
 const CHANGES_MAX = 10;
+const VALUE_CHARACTERS_MAX = 60;
 
-function watcher(leaving, prefixOf) {
+const unreadable = prefix => `The user ${user.name} may not read ${prefix ? `keys that begin with ${prefix}` : 'any keys'}`;
+
+function watcher(leaving, prefixOf, pane) {
   const [state, feed] = [h('span', { class: 'muted grow', role: 'status' }), h('ul', { class: 'feed' })];
   const toggle = button('', () => running ? stop() : start());
   let running, changes, frame;
@@ -16,21 +22,26 @@ function watcher(leaving, prefixOf) {
     running?.abort();
     running = null;
     say(toggle, 'Watch');
-    say(state, why ? `The watch has ended: ${why}.` : 'Shows each change below the prefix.');
+    say(state, why ? `The watch has ended: ${why.replace(/\.$/, '')}.` : 'Shows each change below the prefix.');
   }
 
+  const item = ({ type, kv }) => h('li', {}, type === 'DELETE' ? badge('delete', 'bad') : badge('put', 'good'),
+    h('div', {}, button(code(shown(kv.key)), pane.select(kv.key), { class: 'link' }),
+      type !== 'DELETE' && code(` = ${shown(kv.value, VALUE_CHARACTERS_MAX)}`)));
+
   function start() {
-    [running, changes] = [new AbortController(), []];
     const prefix = prefixOf();
+    const ranges = readableIn(rangeOf(prefix));
+    if (!ranges.length) return say(state, `${unreadable(prefix)}.`);
+    [running, changes] = [new AbortController(), []];
     say(toggle, 'Stop');
-    watch(rangeOf(prefix), AbortSignal.any([leaving, running.signal]), events => {
+    const onEvents = events => {
       say(state, `Watching ${prefix || 'all keys'}`);
       changes = [...events.reverse(), ...changes].slice(0, CHANGES_MAX);
       cancelAnimationFrame(frame);
-      frame = requestAnimationFrame(() => fill(feed, changes.map(({ type, kv }) => h('li', {},
-        type === 'DELETE' ? [badge('delete', 'bad'), code(shown(kv.key))]
-          : [badge('put', 'good'), code(`${shown(kv.key)} = ${shown(kv.value)}`)]))));
-    }, stop);
+      frame = requestAnimationFrame(() => fill(feed, changes.map(item)));
+    };
+    watch(ranges, AbortSignal.any([leaving, running.signal]), { onEvents, onEnd: stop });
   }
 
   stop();
@@ -38,55 +49,33 @@ function watcher(leaving, prefixOf) {
 }
 
 export function keys(signal) {
-  const detail = h('section', { class: 'card stack', tabindex: -1, 'aria-label': 'Selected key' });
-  const close = () => fill(detail, empty('Select a key to see its value and history.'));
-  const select = key => action(() => mayDiscardText() && open(key));
-  const up = button('Up', () => form.show(form.submitted.replace(/[^/]*\/?$/, '')));
-  const form = prefixForm(() => list.restart(), up, button('New key', select(), { class: 'primary' }));
-  const list = pagedList(async from => {
-    up.disabled = !form.submitted;
-    const { rows, next } = await listFolder(form.submitted, from).catch(error => {
-      throw error.status === 403 ? new Error('Enter a prefix that your roles may read.') : error;
-    });
-    return {
-      next,
-      content: table('Keys', ['Key', 'Version', 'Revision', 'Lease'], rows.map(({ kv, folder }) => !kv ? [
-        button(code(shown(encode(folder))), () => form.show(folder), { class: 'link' }), badge('folder'), '–', '–',
-      ] : [
-        button(code(shown(kv.key)), select(kv.key), { class: 'link' }),
-        number(kv.version), number(kv.mod_revision), kv.lease ? badge('leased') : '–',
-      ]), 'No keys here yet.'),
-    };
+  const pane = detailPane('key', signal, async (key, reopen) => {
+    const onChanged = changed => Promise.all([list.reload(), reopen(changed)]);
+    return key == null ? newKeyForm(form.submitted, onChanged) : editor(key, await readKey(key), onChanged);
   });
-  let latest = 0;
-
-  // A late answer must not replace a later selection. Otherwise the user would edit the wrong key.
-  async function open(key) {
-    const own = ++latest;
-    const kv = key && (await call('kv/range', { key })).kvs?.[0];
-    if (own !== latest) return;
-    if (key && !kv) return close();
-    fill(detail, editor(kv, form.submitted, changed => Promise.all([list.reload(), own === latest && open(changed)])));
-    const name = decode(key);
-    const address = linkTo({ prefix: form.submitted, ...name == null ? { key64: key } : { key: name } });
-    if (kv) detail.append(h('a', { href: address }, 'Link to this key'));
-    detail.focus();
-  }
-
-  close();
-  const linked = route().parameters;
-  if (linked.get('key') || linked.get('key64')) {
-    action(async () => {
-      const key = linked.get('key64') || encode(linked.get('key'));
-      await open(key);
-      if (latest === 1 && !detail.querySelector('form')) fill(detail, empty(`There is no key ${shown(key)}.`));
-    })();
-  }
+  const up = button('Up', () => form.show(form.submitted.replace(/[^/]*\/?$/, '')));
+  const create = user.writable.length > 0 && button('New key', pane.select(null), { class: 'primary' });
+  const form = prefixForm(() => list.restart(), up, create).startAt(user.readable.length === 1 && prefixes()[0]);
+  const row = ({ kv, folder }) => kv
+    ? [[pane.link(kv.key), ' ', kv.lease && badge('leased')], number(kv.version), number(kv.mod_revision)]
+    : [button(code(shown(encode(folder))), () => form.show(folder), { class: 'link' }), badge('folder'), '–'];
+  const list = pagedList(async from => {
+    const prefix = form.submitted;
+    up.disabled = !prefix;
+    if (!readableIn(rangeOf(prefix)).length) return { content: empty(`${unreadable(prefix)}.`) };
+    const { rows, next } = await listFolder(prefix, from);
+    const none = [noMatch('key', prefix), prefix && !prefix.endsWith('/')
+      && [' ', button('Look for it in the history', pane.select(encode(prefix)), { class: 'link' })]];
+    return { next, content: listing('Keys', ['Key', 'Version', 'Revision'], rows.map(row), none) };
+  });
+  const own = prefixes().filter(Boolean).map(prefix => button(code(shown(encode(prefix))), () => form.show(prefix), { class: 'small' }));
   return {
     content: [
       heading('Keys', 'The store of etcd clients, ZeroMQ clients and .NET applications.'),
-      h('div', { class: 'split' },
-        card(null, form, list.element), h('div', { class: 'stack' }, detail, watcher(signal, () => form.submitted))),
+      browser([
+        card(null, form, own.length > 0 && h('div', { class: 'row' }, h('span', { class: 'muted' }, 'You may read'), own), list.element),
+        watcher(signal, () => form.submitted, pane),
+      ], pane),
     ],
     update: report => list.follow(report.store.revision),
   };

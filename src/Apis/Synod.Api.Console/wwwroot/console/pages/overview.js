@@ -28,11 +28,11 @@ export function overview(signal) {
     update(report) {
       const { store, stores = [store], groups: [log] } = report;
       const rows = stores.filter(each => each.rows != null).map(each => each.rows);
-      say(viewpoint, `Cluster ${report.cluster}, as ${report.name} sees it.`);
+      say(viewpoint, `Cluster ${report.cluster}, as ${report.name} ${cluster.isOnline ? 'sees it' : `saw it at ${clock(report.time)}`}.`);
       refresh(weaknesses, (report.weaknesses ?? []).map(({ text }) => h('p', { class: 'notice bad' }, text)));
       refresh(answers, outlook(report));
       refresh(tiles, Object.entries({
-        Leader: log.leader ?? 'none',
+        Leader: cluster.isOnline ? log.leader ?? 'none' : 'unknown',
         Keys: number(store.keys), ...rows.length && { Rows: number(sum(rows)) }, Leases: number(store.leases),
         Data: size(sum(stores.map(each => each.bytes))),
       }).map(([name, value]) => h('div', { class: 'card' }, h('span', { class: 'muted' }, name), h('b', {}, value))));

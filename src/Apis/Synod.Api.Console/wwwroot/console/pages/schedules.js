@@ -2,6 +2,7 @@
 import { badge, button, h } from '../shared/dom.js';
 import { call } from '../api.js';
 import { decode, keyAfter, number, rangeOf, shown } from '../format.js';
+import { mayWrite, readRange } from '../user.js';
 import { ROWS_MAX, action, card, code, empty, heading, pagedList, prefixForm, table } from '../widgets.js';
 
 const PREFIX = 'synod/schedules/';
@@ -59,7 +60,7 @@ async function jobCard(kv, onChange) {
     h('p', {}, code(expression), ` in ${timeZone}. Next run: ${utc(next)}${runner ? `, on ${shown(runner.value)}` : ''}.`),
     !runner && h('p', { class: 'notice' }, 'No running instance has this job. If you have removed the job, delete its key.'),
     request && h('p', {}, `The request ${request.mod_revision} waits for its run.`),
-    runner && !request && h('div', {}, button('Run now', action(runNow))),
+    runner && !request && mayWrite(requestKeyOf(kv.key)) && h('div', {}, button('Run now', action(runNow))),
     table(`Runs of ${shown(kv.key)}`, ['Due', 'Outcome', 'Duration', 'Instance', 'Attempt'],
       [...open, ...history].map(rowOf), 'No run yet.'));
 }
@@ -68,7 +69,7 @@ export function schedules() {
   const form = prefixForm(() => list.restart());
   const list = pagedList(async from => {
     const prefix = form.submitted || PREFIX;
-    const { kvs = [], more } = await call('kv/range', { ...rangeOf(prefix), ...from && { key: from }, limit: ROWS_MAX });
+    const { kvs, more } = await readRange({ ...rangeOf(prefix), ...from && { key: from }, limit: ROWS_MAX });
     const cards = await Promise.all(kvs.filter(recordOf).map(kv => jobCard(kv, () => list.reload())));
     return {
       next: more ? keyAfter(kvs.at(-1).key) : null,

@@ -1,8 +1,8 @@
 // Pages that show a part of the report.
 import { badge, button, h } from '../shared/dom.js';
 import { call } from '../api.js';
-import { ballotOf, lagOf, nameOf, roleOf } from '../cluster.js';
-import { milliseconds, number } from '../format.js';
+import { ballotOf, cluster, lagOf, nameOf, roleOf } from '../cluster.js';
+import { clock, milliseconds, number } from '../format.js';
 import { action, card, code, heading, refresh, table } from '../widgets.js';
 
 const TONES = { unreachable: 'bad', 'no leader': 'bad', follower: 'good' };
@@ -13,7 +13,7 @@ const tablePage = (title, text, columns, rowsOf, ifEmpty) => () => {
   return {
     content: [heading(title, text), box],
     update(report) {
-      const next = table(title, columns, rowsOf(report), ifEmpty);
+      const next = table(title, columns, rowsOf(report), cluster.isOnline ? ifEmpty : `Unknown since ${clock(report.time)}.`);
       if (!next.isEqualNode(box.firstChild)) refresh(box, next);
     },
   };
@@ -33,14 +33,18 @@ export const members = tablePage(
     milliseconds(member.roundTripSeconds), addresses(member),
   ]), 'The cluster has not formed yet.');
 
+function stateOf(group) {
+  if (!cluster.isOnline) return badge('unknown');
+  if (group.fault) return [badge('stopped', 'bad'), ' ', group.fault];
+  return group.isServing && group.leader ? badge('serving', 'good') : badge('waiting');
+}
+
 export const groups = tablePage(
   'Groups', 'A group is one log with one state machine. Each group has a leader of its own.',
   ['Group', 'State', 'Leader', 'Ballot', 'Chosen slot', 'Applied slot'],
   report => report.groups.map(group => [
     h('b', {}, group.name),
-    group.fault ? [badge('stopped', 'bad'), ' ', group.fault]
-      : group.isServing && group.leader ? badge('serving', 'good') : badge('waiting'),
-    group.leader ?? 'none', ballotOf(group), number(group.chosen), number(group.applied),
+    stateOf(group), cluster.isOnline ? group.leader ?? 'none' : 'unknown', ballotOf(group), number(group.chosen), number(group.applied),
   ]));
 
 const disarm = ({ kind, member }) => confirm(`Disarm ${kind}? Remove its cause first.`)
