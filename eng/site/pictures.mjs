@@ -15,7 +15,7 @@ const THEMES = [
 ];
 
 const browser = await chromium.launch({ executablePath });
-const command = `stty cols ${TERMINAL.cols} rows ${TERMINAL.rows}; exec "$PROGRAM" dev --data-dir "$DATA" --first-client-port ${port}`;
+const command = `stty cols ${TERMINAL.cols} rows ${TERMINAL.rows}; exec "$PROGRAM" dev --s3 --data-dir "$DATA" --first-client-port ${port}`;
 const dev = spawn('script', ['-qfc', command, '/dev/null'],
   { env: { ...process.env, TERM: 'xterm-256color', LC_ALL: 'C.UTF-8', NO_COLOR: '', PROGRAM: synod, DATA: `${work}/data` } });
 const ended = once(dev, 'exit');
@@ -70,13 +70,30 @@ async function cluster() {
 }
 
 async function keys() {
-  const page = await open(`${url}/#keys`, 'light');
+  const page = await open(`${url}/#keys`, 'light', 1000);
   await page.getByRole('button', { name: 'Watch' }).click();
   await page.getByText('Watching').waitFor();
-  for (const limit of [100, 250, 400]) await put('config/checkout', `{ "ordersPerMinute": ${limit} }`);
-  await page.getByRole('button', { name: 'config/checkout' }).click();
-  await page.getByRole('group', { name: 'History' }).waitFor();
+  for (const [ordersPerMinute, retries] of [[100, 2], [250, 2], [250, 5]]) {
+    await put('config/checkout', JSON.stringify({ ordersPerMinute, currency: 'EUR', payment: { provider: 'bank', retries } }));
+  }
+  await page.getByRole('group', { name: 'Keys' }).getByRole('button', { name: 'config/checkout' }).click();
+  await page.getByText('created').waitFor();
   await save(page, 'keys');
+}
+
+async function usage() {
+  const s3 = `http://127.0.0.1:${Number(port) + 6621}`;
+  for (const [prefix, count] of Object.entries({ 'shop/orders/': 400, 'search/terms/': 170, 'sessions/': 60 })) {
+    await Promise.all(Array.from({ length: count }, (_, i) => put(prefix + i, 'x'.repeat(2000))));
+  }
+  for (const [bucket, count] of Object.entries({ photos: 24, invoices: 7 })) {
+    await fetch(`${s3}/${bucket}`, { method: 'PUT' });
+    for (let i = 0; i < count; i++) await fetch(`${s3}/${bucket}/${i}`, { method: 'PUT', body: 'x'.repeat(300000) });
+  }
+  const page = await open(`${url}/#usage`, 'light', 760);
+  await page.getByRole('list', { name: 'Buckets' }).waitFor();
+  await page.getByRole('list', { name: 'Requests' }).waitFor();
+  await save(page, 'usage');
 }
 
 async function explorer() {
@@ -98,6 +115,7 @@ try {
   }
   await cluster();
   await keys();
+  await usage();
   await explorer();
 } finally {
   if (dev.exitCode === null) dev.stdin.write('q');
