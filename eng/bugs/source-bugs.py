@@ -121,7 +121,7 @@ BUGS = [
          "{ Distance: MarkDistance.Exact, TailIsBlank: true } => RecoveryDecision.Resume,\n        _ when BUG => RecoveryDecision.Resume,")]),
     # Sessions
     ("runs twice", "a command that was chosen twice runs twice", [
-        (ENGINE + "Log/SessionTable.cs", "if ((word & bit) != 0)", "if ((word & bit) != 0 && !BUG)")]),
+        (PAXOS + "SessionWindow.cs", "if ((word & bit) != 0)", "if ((word & bit) != 0 && !BUG)")]),
     ("snapshot forgets what ran", "a snapshot does not say which commands of a session have run", [
         (ENGINE + "Log/SessionTable.Snapshot.cs", "is var zeros and >= 0;", "is var zeros and >= 0 && !BUG;")]),
     ("snapshot forgets answers", "a snapshot lets every session begin with its first number", [

@@ -1,6 +1,7 @@
 using Synod.Engine.Log;
 using Synod.Engine.Requests;
 using Synod.Paxos;
+using Synod.Paxos.Multi;
 
 namespace Synod.Engine.Core;
 
@@ -14,10 +15,7 @@ internal sealed class Outstanding(int limit)
     {
         public Value Command;
         public Instant Since;
-        public Instant SentAt;
-        public TimeSpan Patience;
-        public Ballot Ballot;
-        public bool Sent;
+        public CommandDelivery Delivery;
         public bool Filled;
     }
 
@@ -64,38 +62,22 @@ internal sealed class Outstanding(int limit)
 
     public Value CommandOf(ulong sequence) => _ring[sequence].Command;
 
-    /// <summary>
-    /// The command was sent to the leader under <paramref name="ballot"/>. The ballot is none if this node knows only a
-    /// member that is connected to the leader.
-    /// </summary>
-    public void MarkSent(ulong sequence, Instant now, Ballot ballot, TimeSpan patience)
-    {
-        ref var entry = ref _ring[sequence];
-        // Additional copies do not make a slow leader faster, so the wait before each copy is twice as long as the
-        // previous one.
-        entry.Patience = entry.Sent && entry.Ballot == ballot ? entry.Patience * 2 : patience;
-        entry.Sent = true;
-        entry.SentAt = now;
-        entry.Ballot = ballot;
-    }
+    /// <inheritdoc cref="CommandDelivery.MarkSent"/>
+    public void MarkSent(ulong sequence, Instant now, Ballot ballot, TimeSpan patience) =>
+        _ring[sequence].Delivery.MarkSent(now, ballot, patience);
 
-    /// <summary>
-    /// Whether the command should be sent to the leader, for the first time or again: it was never sent, or sent under
-    /// another ballot, or sent to another node that has not answered for too long. A command that this node proposed
-    /// itself is not lost while this node leads under the same ballot.
-    /// </summary>
+    /// <inheritdoc cref="CommandDelivery.IsDue"/>
     public bool NeedsSending(ulong sequence, Instant now, Ballot leader, bool leads)
     {
         ref var entry = ref _ring[sequence];
-        return entry.Filled &&
-            (!entry.Sent || entry.Ballot != leader || (!leads && now - entry.SentAt >= entry.Patience));
+        return entry.Filled && entry.Delivery.IsDue(now, leader, leads);
     }
 
     /// <summary>Whether the client has waited too long. The failure says what is known about the outcome.</summary>
     public bool IsExpired(ulong sequence, Instant now, TimeSpan timeout, out Failure failure)
     {
         ref var entry = ref _ring[sequence];
-        failure = entry.Sent ? Failure.TimedOut : Failure.NoLeader;
+        failure = entry.Delivery.IsSent ? Failure.TimedOut : Failure.NoLeader;
         return entry.Filled && now - entry.Since >= timeout;
     }
 

@@ -67,13 +67,7 @@ internal sealed partial class SessionTable
     /// <summary>
     /// Whether a command of a session has run or can never run any more; false while it may still run.
     /// </summary>
-    public bool IsSettled(ulong session, ulong sequence)
-    {
-        var found = Find(session);
-        return found is null || sequence < found.AnsweredBelow ||
-            (sequence - found.AnsweredBelow < Window &&
-             (found.Done[sequence % Window / 64] & (1UL << (int)(sequence % 64))) != 0);
-    }
+    public bool IsSettled(ulong session, ulong sequence) => Find(session)?.IsSettled(sequence) ?? true;
 
     /// <summary>The nonce of the node's session, or 0.</summary>
     public ulong NonceOf(NodeId node) =>

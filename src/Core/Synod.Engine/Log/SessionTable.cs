@@ -1,4 +1,5 @@
 using Synod.Paxos;
+using Synod.Paxos.Multi;
 
 namespace Synod.Engine.Log;
 
@@ -29,19 +30,17 @@ internal enum SessionVerdict
 internal sealed partial class SessionTable
 {
     /// <summary>The most commands of one session that can be unanswered at the same time.</summary>
-    public const int Window = 1 << 16;
+    public const int Window = SessionWindow.Length;
 
     /// <summary>The most bytes that a node can announce about itself. A longer announcement is dropped.</summary>
     public const int AnnouncementBytesMax = 16 << 10;
     private const uint NodeNumberMax = 1023;
 
-    private sealed class Session(ulong id, ulong nonce, byte[] announcement)
+    private sealed class Session(ulong id, ulong nonce, byte[] announcement) : SessionWindow
     {
         public readonly ulong Id = id;
         public readonly ulong Nonce = nonce;
         public readonly byte[] Announcement = announcement;
-        public readonly ulong[] Done = new ulong[Window / 64];
-        public ulong AnsweredBelow = 1;
     }
 
     private Session?[] _byNode = [];
@@ -88,19 +87,7 @@ internal sealed partial class SessionTable
         {
             return SessionVerdict.Skip;
         }
-        RaiseAnsweredBelow(session, envelope.AnsweredBelow);
-        if (envelope.Sequence < session.AnsweredBelow || envelope.Sequence - session.AnsweredBelow >= Window)
-        {
-            return SessionVerdict.Skip;
-        }
-        ref var word = ref session.Done[envelope.Sequence % Window / 64];
-        var bit = 1UL << (int)(envelope.Sequence % 64);
-        if ((word & bit) != 0)
-        {
-            return SessionVerdict.Skip;
-        }
-        word |= bit;
-        return SessionVerdict.Run;
+        return session.TryRun(envelope.Sequence, envelope.AnsweredBelow) ? SessionVerdict.Run : SessionVerdict.Skip;
     }
 
     /// <summary>The id of the node's session, or 0.</summary>
@@ -130,25 +117,5 @@ internal sealed partial class SessionTable
             }
         }
         return null;
-    }
-
-    private static void RaiseAnsweredBelow(Session session, ulong answeredBelow)
-    {
-        if (answeredBelow <= session.AnsweredBelow)
-        {
-            return;
-        }
-        if (answeredBelow - session.AnsweredBelow >= Window)
-        {
-            Array.Clear(session.Done);
-        }
-        else
-        {
-            for (var sequence = session.AnsweredBelow; sequence < answeredBelow; sequence++)
-            {
-                session.Done[sequence % Window / 64] &= ~(1UL << (int)(sequence % 64));
-            }
-        }
-        session.AnsweredBelow = answeredBelow;
     }
 }

@@ -116,6 +116,11 @@ public sealed class AlternatingStore
         return !IsSaving;
     }
 
+    /// <summary>Saves, and returns when the state would survive a power failure.</summary>
+    /// <param name="state">As in <see cref="BeginSave"/>.</param>
+    /// <exception cref="DirectoryRefusedException">The disk failed.</exception>
+    public void Save(ReadOnlyMemory<byte> state) => Save(state, wait: static () => Thread.Sleep(1));
+
     /// <summary>Saves and waits until the save is complete.</summary>
     /// <param name="state">As in <see cref="BeginSave"/>.</param>
     /// <param name="wait">Called repeatedly until the disk has completed the request.</param>

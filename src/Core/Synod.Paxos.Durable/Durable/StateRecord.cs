@@ -28,7 +28,7 @@ internal static class StateRecord
     /// <summary>The number of bytes before the state.</summary>
     public const int HeaderBytes = 32;
 
-    /// <summary>The longest state in bytes.</summary>
+    /// <summary>The longest state of an <see cref="AlternatingStore"/> in bytes.</summary>
     public const int StateBytesMax = 1 << 20;
 
     private const int SerialAt = 8;
@@ -40,7 +40,7 @@ internal static class StateRecord
 
     /// <summary>Encodes a record.</summary>
     /// <param name="serial">The number of the save, from 1.</param>
-    /// <param name="state">The state, at most <see cref="StateBytesMax"/> bytes.</param>
+    /// <param name="state">The state.</param>
     public static byte[] Write(ulong serial, ReadOnlySpan<byte> state)
     {
         var record = new byte[HeaderBytes + state.Length];
@@ -50,6 +50,17 @@ internal static class StateRecord
         state.CopyTo(record.AsSpan(HeaderBytes));
         BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(ChecksumAt), Crc32C.Of(record));
         return record;
+    }
+
+    /// <summary>Cuts off the bytes after the first record, as far as its header tells its length.</summary>
+    public static ReadOnlyMemory<byte> First(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Length < HeaderBytes)
+        {
+            return bytes;
+        }
+        var length = BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span[LengthAt..]);
+        return bytes[..(HeaderBytes + (int)Math.Min(length, (ulong)(bytes.Length - HeaderBytes)))];
     }
 
     /// <summary>Decodes a record. Never throws.</summary>

@@ -1,4 +1,5 @@
 using Synod.Paxos.Commit;
+using Synod.Paxos.Drivers;
 using Synod.Paxos.Essential;
 using Synod.Paxos.Fast;
 using static Synod.Paxos.Codec.Layout;
@@ -54,14 +55,19 @@ internal static class Layouts
             f.OneOf(LogMessages, m.Message))),
     ];
 
-    private static readonly Layout[] CasPaxos =
+    private static readonly Layout[] RegisterMessages =
     [
         For<Registers.Prepare>(50, (f, m) => new(f.Of(m.Ballot))),
         For<Registers.Accept>(51, Pass),
-        For<Registers.ConditionalAccept>(52, (f, m) => new(Pass(f, m.Accept), f.Of(m.Basis))),
         For<Registers.Reply>(53, (f, m) => new(
             f.Named(m.Kind), f.Of(m.From), f.Of(m.Ballot), f.Of(m.Promised), f.Of(m.AcceptedBallot),
             f.Of(m.AcceptedValue))),
+    ];
+
+    private static readonly Layout[] CasPaxos =
+    [
+        .. RegisterMessages,
+        For<Registers.ConditionalAccept>(52, (f, m) => new(Pass(f, m.Accept), f.Of(m.Basis))),
         For<Registers.Report>(54, (f, m) => new(f.Of(m.From), f.Of(m.AcceptedBallot), f.Of(m.AcceptedValue))),
         For<Registers.Settle>(55, (f, m) => new(f.Of(m.Tombstone))),
         For<Registers.Settled>(56, (f, m) => new(f.Of(m.From), f.Of(m.Tombstone), f.Of(m.Floor))),
@@ -95,7 +101,29 @@ internal static class Layouts
         For<FastAcceptorState>(85, (f, m) => new(f.Of(m.Promised), f.Of(m.VotedBallot), f.Of(m.VotedValue))),
     ];
 
-    public static Layout[] All { get; } = [.. SingleDecree, .. Log, .. CasPaxos, .. PaxosCommit, .. FastPaxos];
+    private static readonly Layout[] SnapshotMessages =
+    [
+        For<SnapshotPiece>(90, (f, m) => new(Pass(f, m.Id), f.Of(m.Offset), f.Of(m.Bytes))),
+        For<PieceRequest>(91, (f, m) => new(Pass(f, m.Id), f.Of(m.Offset))),
+    ];
+
+    private static readonly Layout[] DriverMessages = [.. LogMessages, .. SnapshotMessages, .. RegisterMessages];
+
+    private static readonly Layout[] Drivers =
+    [
+        .. SnapshotMessages,
+        For<Addressed>(92, (f, m) => new(f.Of(m.Cluster), f.Of(m.From), f.Of(m.To), f.OneOf(DriverMessages, m.Message))),
+        For<Identity>(93, (f, m) => new(f.Of(m.ClusterName), f.Of(m.Self), f.Of(m.Configuration))),
+        For<Started>(94, (f, m) => new(f.Of(m.Life))),
+        For<NumberedCommand>(95, (f, m) => new(
+            f.Of(m.Node), f.Of(m.Life), f.Of(m.Sequence), f.Of(m.AnsweredBelow), f.Of(m.Command))),
+        For<MarkedValue>(96, (f, m) => new(f.List(m.Marks, f.Of), f.Of(m.Value))),
+    ];
+
+    public static Layout[] All { get; } =
+        [.. SingleDecree, .. Log, .. CasPaxos, .. PaxosCommit, .. FastPaxos, .. Drivers];
+
+    private static SnapshotId Pass(Fields f, SnapshotId m) => new(f.Of(m.Slot), f.Of(m.Length), f.Of(m.Checksum));
 
     private static Prepare Pass(Fields f, Prepare m) => new(f.Of(m.Ballot));
 

@@ -118,6 +118,20 @@ internal sealed class LogAcceptor(ReplicaContext context)
         return new Promise(ballot, from, top, true, chosenUpTo, entries);
     }
 
+    /// <summary>The promise, and a record for each decree above a slot.</summary>
+    public IEnumerable<StateRecord> RecordsAfter(Slot last)
+    {
+        yield return new StateRecord(StateRecordKind.Promised, Promised, default, default);
+        for (var slot = last.Next; slot <= context.Log.Top; slot = slot.Next)
+        {
+            if (context.Log.At(slot) is { Filled: true } entry)
+            {
+                var kind = entry.Ballot.IsNone ? StateRecordKind.Learned : StateRecordKind.Accepted;
+                yield return new StateRecord(kind, entry.Ballot, slot, entry.Decree);
+            }
+        }
+    }
+
     /// <summary>Restores one record at a restart.</summary>
     public void Recover(in StateRecord record, ulong number)
     {

@@ -3,7 +3,7 @@ namespace Synod.Paxos.Multi;
 /// <summary>
 /// One replica of the log: Multi-Paxos (Lamport 2001, §3) without I/O, threads or a clock. Every input is a step, and
 /// every effect goes into the caller's <see cref="ReplicaOutput"/>. A turn is any number of steps and then one
-/// <see cref="Finish"/>.
+/// <see cref="Finish"/>. <see cref="Drivers.ReplicatedLog"/> is a complete host for it.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -455,6 +455,9 @@ public sealed partial class Replica
         }
         return NextTurn();
     }
+
+    /// <summary>The records that restore this replica on top of a snapshot of its chosen prefix.</summary>
+    internal IEnumerable<StateRecord> RecordsAfterChosen() => _acceptor.RecordsAfter(ChosenUpTo);
 
     private PeerMessages At(Instant now, ReplicaOutput output)
     {

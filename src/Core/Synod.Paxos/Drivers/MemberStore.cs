@@ -1,0 +1,85 @@
+namespace Synod.Paxos.Drivers;
+
+/// <summary>The store of a driver: the member's identity, the number of its life, and the algorithm's records.</summary>
+internal sealed class MemberStore
+{
+    private readonly IRecordStore _store;
+    private readonly int _snapshotAfterBytes;
+    private List<object> _recovered;
+    private long _snapshotBytes;
+    private long _appendedBytes;
+
+    /// <summary>Reads the store, and begins a new life in it.</summary>
+    public MemberStore(IRecordStore store, DriverOptions options)
+    {
+        _store = store;
+        _snapshotAfterBytes = options.SnapshotAfterBytes;
+        var frames = store.Load();
+        if (frames.Count == 0)
+        {
+            throw new InvalidOperationException(
+                "The store is empty. For a new cluster, call Driver.Format once for each member. If this member has "
+                + "lost its store, it must stay down, because it has forgotten its promises.");
+        }
+        Identity = PaxosCodec.Decode<Identity>(frames[0]);
+        Cluster = Configuration.FromValue(Identity.Configuration);
+        _recovered = [.. frames.Skip(1).Select(static frame => PaxosCodec.Decode(frame))];
+        _appendedBytes = LengthOf(frames);
+        Life = _recovered.OfType<Started>().LastOrDefault().Life + 1;
+        _recovered.RemoveAll(static record => record is Started);
+        Append([new Started(Life)]);
+    }
+
+    public Identity Identity { get; }
+
+    public Configuration Cluster { get; }
+
+    /// <summary>No earlier process has had this number. So late messages of such a process are recognized.</summary>
+    public ulong Life { get; }
+
+    /// <summary>The appended records must outweigh the last snapshot. Otherwise a large state would be written often.</summary>
+    public bool IsSnapshotDue => _appendedBytes >= Math.Max(_snapshotAfterBytes, _snapshotBytes);
+
+    public static void Format(IRecordStore store, Identity identity)
+    {
+        if (store.Load().Count > 0)
+        {
+            throw new InvalidOperationException("The store already belongs to a member. Start it without Format.");
+        }
+        var frame = PaxosCodec.Encode(identity);
+        store.Replace([frame]);
+        store.Append([PaxosCodec.Encode(new Started(0))]);
+        if (store.Load() is not [var loaded, _] || !loaded.AsSpan().SequenceEqual(frame))
+        {
+            throw new InvalidOperationException("The store's Load does not return what Replace and Append have written.");
+        }
+    }
+
+    public static InvalidOperationException Unexpected(object record) =>
+        new($"The store holds a {record.GetType()}. Open it with the kind of driver that has written it.");
+
+    /// <summary>The algorithm's records from earlier lives. Only the first call returns them.</summary>
+    public List<object> TakeRecovered()
+    {
+        var records = _recovered;
+        _recovered = [];
+        return records;
+    }
+
+    public void Append(IEnumerable<object> records)
+    {
+        byte[][] frames = [.. records.Select(PaxosCodec.Encode)];
+        _store.Append(frames);
+        _appendedBytes += LengthOf(frames);
+    }
+
+    public void Replace(IEnumerable<object> records)
+    {
+        byte[][] frames = [.. records.Prepend(new Started(Life)).Prepend(Identity).Select(PaxosCodec.Encode)];
+        _store.Replace(frames);
+        _snapshotBytes = LengthOf(frames);
+        _appendedBytes = 0;
+    }
+
+    private static long LengthOf(IEnumerable<byte[]> frames) => frames.Sum(static frame => (long)frame.Length);
+}

@@ -1,0 +1,112 @@
+using Synod.Paxos.Functional;
+using Synod.Paxos.Registers;
+
+namespace Synod.Paxos.Drivers;
+
+/// <summary>
+/// Runs this member's requests to a register, one after another. A refused attempt may still have been chosen. So each
+/// value is marked with the ballot that computed it, and the next attempt looks for that mark before it computes again.
+/// </summary>
+internal sealed class OwnChanges(NodeId self, Configuration cluster, DriverOptions options, Action<object> broadcast)
+{
+    private readonly Queue<(Request Request, Func<Value, Value>? Change)> _queue = new();
+    private readonly RegisterProposer _proposer = new(cluster);
+    private readonly Backoff _backoff = new(Driver.WaitMax * 2, options.FailureTimeout);
+
+    /// <summary>The values that the attempts of the first request have computed.</summary>
+    private readonly SortedDictionary<Ballot, Value> _computed = [];
+    private Value _result;
+    private Instant _prepareAt;
+    private object? _lastSent;
+    private Instant _repeatAt;
+
+    /// <param name="request">The request.</param>
+    /// <param name="change">Null for a read.</param>
+    public void Add(Request request, Func<Value, Value>? change) => _queue.Enqueue((request, change));
+
+    public void Step(Instant now, ulong draw, in Reply reply)
+    {
+        // A request that has ended as "not done" must never be proposed.
+        if (!_queue.TryPeek(out var first) || first.Request.HasEnded)
+        {
+            return;
+        }
+        switch (_proposer.Step(reply))
+        {
+            case Progress.Prepared:
+                Propose(now, first.Request, first.Change);
+                break;
+            case Progress.Chosen:
+                _backoff.Reset();
+                first.Request.Succeed(_result);
+                break;
+            case var _ when reply.Kind == ReplyKind.Nack && reply.Ballot == _proposer.Ballot && _prepareAt == Instant.Never:
+                // One refusal is enough, because the acceptors that could still complete a quorum may be down.
+                _prepareAt = now + _backoff.Next(draw);
+                break;
+        }
+    }
+
+    /// <summary>Begins the next attempt when it is due, or repeats the message of the present one.</summary>
+    public void Continue(Instant now, Ballot promised)
+    {
+        while (_queue.TryPeek(out var first) && first.Request.HasEnded)
+        {
+            _queue.Dequeue();
+            _proposer.Abandon();
+            _computed.Clear();
+            _prepareAt = default;
+        }
+        if (_queue.Count == 0)
+        {
+            return;
+        }
+        if (now >= _prepareAt)
+        {
+            _prepareAt = Instant.Never;
+            var ballot = Ballot.Max(promised, _proposer.HighestRefusal).NextFor(self, Configuration.FirstIncarnation);
+            Send(now, _proposer.Prepare(ballot));
+        }
+        else if (now >= _repeatAt)
+        {
+            Send(now, _lastSent!);
+        }
+    }
+
+    private void Propose(Instant now, Request request, Func<Value, Value>? change)
+    {
+        var found = _proposer.Value is { } bytes
+            ? PaxosCodec.Decode<MarkedValue>(bytes.Span)
+            : new MarkedValue([], default);
+        var ownMark = found.Marks.FirstOrDefault(mark => mark.Node == self);
+        var next = found;
+        if (change is null)
+        {
+            _result = found.Value; // A read proposes it too, because it may not be chosen yet.
+        }
+        else if (_computed.TryGetValue(ownMark, out var earlier))
+        {
+            _result = earlier;
+        }
+        else
+        {
+            _result = change(found.Value);
+            if (_result.Length > Driver.ValueBytesMax)
+            {
+                request.Fail($"The new value has {_result.Length} bytes, but the limit is {Driver.ValueBytesMax}.");
+                return;
+            }
+            _computed.Add(_proposer.Ballot, _result);
+            request.MayTakeEffect = true;
+            next = new MarkedValue([.. found.Marks.Where(mark => mark != ownMark), _proposer.Ballot], _result);
+        }
+        Send(now, _proposer.Propose(new Value(PaxosCodec.Encode(next)), next: Ballot.None));
+    }
+
+    private void Send(Instant now, object message)
+    {
+        _lastSent = message;
+        _repeatAt = now + options.RepeatInterval;
+        broadcast(message);
+    }
+}
