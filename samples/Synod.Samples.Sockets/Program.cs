@@ -114,7 +114,7 @@ TMessage Save<TRecord, TMessage>(MemberState state, AfterWrite<TRecord, TMessage
     where TRecord : struct, IRecord<TRecord>
     where TMessage : struct
 {
-    store.Save(PaxosCodec.Encode(state), wait: () => Thread.Sleep(1)); // Save polls until the disk has synced.
+    store.Save(PaxosCodec.Encode(state)); // Save returns when the disk has synced.
     durable = state;
     step.TryRelease(step.Record, out var message);
     return message;

@@ -9,6 +9,8 @@ internal static class WorldKinds
         LogWorlds.CatchUp,
         LogWorlds.Members,
         LogWorlds.OneDecree,
+        LibraryWorlds.Log,
+        LibraryWorlds.Register,
         StoreWorlds.Registers,
         StoreWorlds.Transactions,
         StoreWorlds.Chunks,

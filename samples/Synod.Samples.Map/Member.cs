@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using Synod.Paxos;
+using Synod.Paxos.Drivers;
+using Synod.Storage.Durable;
+
+/// <summary>One copy of the map. It has a directory and a thread of its own.</summary>
+internal sealed class Member
+{
+    private readonly Map _map = new();
+    private readonly ReplicatedLog _log;
+
+    public Member(NodeId self, IWaitingTransport transport)
+    {
+        // page: map-loop
+        var store = new RecordFile($"map-{self}.synod");
+        _log = new ReplicatedLog(store, transport, _map, new DriverOptions { Report = Console.Error.WriteLine });
+        new Thread(() =>
+        {
+            var clock = Stopwatch.StartNew();
+            while (true)
+            {
+                var idle = _log.Turn(clock.Elapsed);
+                transport.WaitForFrame(idle);
+            }
+        }).Start();
+        // end of page
+    }
+
+    public static void FormatAll(Configuration cluster)
+    {
+        foreach (var self in cluster.Members)
+        {
+            // page: map-format
+            using var store = new RecordFile($"map-{self}.synod");
+            Driver.Format(store, name: "map", self, cluster);
+            // end of page
+        }
+    }
+
+    // page: map-requests
+    public Task<Outcome> RunAsync(string line)
+    {
+        var outcome = new TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (line.Split(' ') is ["get", var key])
+        {
+            _log.Read(() => Value.FromText(_map.Get(key)), outcome.SetResult);
+        }
+        else
+        {
+            _log.Propose(Value.FromText(line), outcome.SetResult);
+        }
+        return outcome.Task;
+    }
+    // end of page
+}
