@@ -16,7 +16,17 @@ internal sealed class UdpTransport : IWaitingTransport, IDisposable
         _socket.Client.ReceiveBufferSize = 32 * ITransport.FrameBytesMax;
     }
 
-    public void Send(NodeId receiver, byte[] frame) => _socket.Send(frame, _addresses[receiver]);
+    public void Send(NodeId receiver, byte[] frame)
+    {
+        try
+        {
+            _socket.Send(frame, _addresses[receiver]);
+        }
+        catch (SocketException e)
+        {
+            Console.Error.WriteLine($"A frame to {receiver} is lost: {e.Message}");
+        }
+    }
 
     public byte[]? Receive()
     {

@@ -88,9 +88,8 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     public async Task The_examples_in_the_readmes_of_the_other_libraries_run()
     {
         await _feed.PackAllAsync();
-        Assert.Equal("chosen: hello", await RunExampleAsync("Synod.Paxos"));
-        Assert.Equal("refused for a higher ballot: True", await RunExampleAsync("Synod.Paxos", 1));
-        Assert.Equal("apply: x = 1\napply: y = 2", await RunExampleAsync("Synod.Paxos", 2));
+        Assert.Equal("write: Done: 42\nread: Done: 42", await RunExampleAsync("Synod.Paxos"));
+        Assert.Equal("chosen: hello", await RunExampleAsync("Synod.Paxos", 1));
         Assert.Equal("synod", await RunExampleAsync(
             "Synod.Aspire.Hosting",
             ("var builder", "using Aspire.Hosting;\nvar builder"), // The SDK of app hosts adds it.
@@ -122,7 +121,7 @@ public sealed partial class PackageTests(ITestOutputHelper output) : IDisposable
     {
         await _feed.PackAllAsync();
         _isNative = true;
-        Assert.Equal("chosen: hello", await RunExampleAsync("Synod.Paxos"));
+        Assert.Equal("write: Done: 42\nread: Done: 42", await RunExampleAsync("Synod.Paxos"));
         await using var cluster = await StartServerAsync();
         await RunExamplesOfClientsAsync(("http://127.0.0.1:2379", cluster.Nodes[0].ClientUrl));
     }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using Synod.Paxos;
+using Synod.Paxos.Drivers;
 using Synod.Paxos.Essential;
 using Log = Synod.Paxos.Multi;
 
@@ -25,6 +26,8 @@ internal sealed class PaxosCodecTarget : FuzzTarget
             new Prepare(ballot), new Accepted(node, ballot, decree.Value),
             new AcceptorState(ballot, ballot, decree.Value), (new Log.Sender(node, 1, 1), page),
             new Log.StateRecord(Log.StateRecordKind.Accepted, ballot, slot, decree),
+            new Addressed(7, node, node, new SnapshotPiece(new SnapshotId(slot, 2, 3), 0, decree.Value)),
+            new MarkedValue([ballot], decree.Value),
         ];
         return items.Select(static item => PaxosCodec.Encode(item)[..^sizeof(uint)]);
     }

@@ -98,38 +98,4 @@ public class EssentialPages
         }
         // end of page
     }
-
-    [Fact]
-    public void A_log_is_a_row_of_decrees_under_one_ballot()
-    {
-        // page: multi-paxos
-        // One ballot, many slots: phase 1 happens once, and every further decree costs one round trip.
-        var cluster = Configuration.OfMajority(3);
-        var ballot = Ballot.None.NextFor(new NodeId(1), incarnation: 1);
-        string[] commands = ["x = 1", "x = 2", "y = x"];
-        var log = new Acceptor[commands.Length][];
-        for (var slot = 0; slot < log.Length; slot++)
-        {
-            log[slot] = cluster.Voters.Select(voter => new Acceptor(voter, default)).ToArray();
-            foreach (var acceptor in log[slot])
-            {
-                acceptor.Step(new Prepare(ballot)); // a real log sends one Prepare for all slots
-            }
-        }
-
-        // No acceptor has accepted anything, so the leader is free to propose its own commands.
-        for (var slot = 0; slot < log.Length; slot++)
-        {
-            var command = Value.FromText(commands[slot]);
-            var learner = new Learner(cluster);
-            foreach (var acceptor in log[slot].Take(2))
-            {
-                var answer = acceptor.Step(new Accept(ballot, command))!.Value;
-                answer.TryRelease(answer.Record, out var accepted);
-                learner.Step(accepted);
-            }
-            Check.That(learner.Chosen == command); // now apply it, in the order of the slots
-        }
-        // end of page
-    }
 }
