@@ -13,7 +13,8 @@ internal sealed class Member
     {
         // page: map-loop
         var store = new RecordFile($"map-{self}.synod");
-        _log = new ReplicatedLog(store, transport, _map, new DriverOptions { Report = Console.Error.WriteLine });
+        var options = new DriverOptions { Report = line => Console.Error.WriteLine($"{self}: {line}") };
+        _log = new ReplicatedLog(store, transport, _map, options);
         new Thread(() =>
         {
             var clock = Stopwatch.StartNew();
@@ -28,6 +29,11 @@ internal sealed class Member
 
     public static void FormatAll(Configuration cluster)
     {
+        // Otherwise a member that has lost its store would get a new one, and vote without its promises.
+        if (cluster.Members.Any(HasRecords))
+        {
+            throw new InvalidOperationException("The cluster exists. For a new one, delete all of map-n*.synod.");
+        }
         foreach (var self in cluster.Members)
         {
             // page: map-format
@@ -52,4 +58,10 @@ internal sealed class Member
         return outcome.Task;
     }
     // end of page
+
+    private static bool HasRecords(NodeId member)
+    {
+        using var store = new RecordFile($"map-{member}.synod");
+        return store.Load().Count > 0;
+    }
 }

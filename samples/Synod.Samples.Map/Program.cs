@@ -33,7 +33,8 @@ try
             return 2;
     }
 }
-catch (Exception e) when (e is InvalidOperationException or DirectoryRefusedException or SocketException or NetMQException)
+catch (Exception e) when (
+    e is InvalidOperationException or DirectoryRefusedException or SocketException or NetMQException)
 {
     Console.Error.WriteLine(e.Message);
     Environment.Exit(1); // This also ends the threads of members that have started.

@@ -63,6 +63,7 @@ public sealed class MapSampleTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_map_runs_in_one_process_once_it_is_formatted()
     {
         var early = Start("memory");
@@ -74,6 +75,10 @@ public sealed class MapSampleTests : IDisposable
         await all.RunAsync("set fruit pine");
         Assert.Equal("pine", await all.RunAsync("get fruit"));
         Assert.StartsWith("unknown command", await all.RunAsync("eat fruit"), StringComparison.Ordinal);
+
+        all.Kill();
+        Directory.Delete(Path.Combine(_directory.FullName, "map-n1.synod"), recursive: true);
+        await Start("format").ReportsAsync("The cluster exists");
     }
 
     private MapProcess Start(params string[] arguments)
@@ -91,7 +96,7 @@ public sealed class MapSampleTests : IDisposable
 
     private sealed class MapProcess(Process process) : IDisposable
     {
-        /// <summary>Repeats a command until it is done, because a busy machine can exceed the time of a request.</summary>
+        /// <summary>Repeats a command until it is done, because it can time out on a busy machine.</summary>
         public async Task<string> RunAsync(string command)
         {
             const string done = "Done: ";
@@ -108,7 +113,7 @@ public sealed class MapSampleTests : IDisposable
             }
         }
 
-        public async Task ReportsAsync(string beginning)
+        public async Task ReportsAsync(string text)
         {
             string? line;
             do
@@ -116,7 +121,7 @@ public sealed class MapSampleTests : IDisposable
                 line = await process.StandardError.ReadLineAsync().WaitAsync(Patience);
                 Assert.NotNull(line);
             }
-            while (!line.StartsWith(beginning, StringComparison.Ordinal));
+            while (!line.Contains(text, StringComparison.Ordinal));
         }
 
         public async Task<int> ExitCodeAsync()

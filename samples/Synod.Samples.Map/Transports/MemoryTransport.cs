@@ -20,7 +20,8 @@ internal sealed class MemoryTransport(NodeId self) : IWaitingTransport
         return frame;
     }
 
-    public void WaitForFrame(TimeSpan timeout) => _arrived ??= InboxOf(self).TryTake(out var frame, timeout) ? frame : null;
+    public void WaitForFrame(TimeSpan timeout) =>
+        _arrived ??= InboxOf(self).TryTake(out var frame, timeout) ? frame : null;
 
     private static BlockingCollection<byte[]> InboxOf(NodeId node) => Inboxes.GetOrAdd(node, _ => new(QueuedFramesMax));
 }

@@ -68,7 +68,8 @@ internal sealed class JudgedStore(DriverWorld world, NodeId self) : IRecordStore
     {
         if (world.Bug == DriverBug.SnapshotForgetsVotes)
         {
-            records = [.. records.Where(static frame => PaxosCodec.Decode(frame) is not (StateRecord or Register.RegisterState))];
+            records = [.. records.Where(
+                static frame => PaxosCodec.Decode(frame) is not (StateRecord or Register.RegisterState))];
         }
         _attempted = records;
         _delayed = [];

@@ -28,7 +28,8 @@ internal sealed class ListJudge(Verdicts verdicts)
 
     public int CountOf(OutcomeKind kind) => _outcomes.Values.Count(each => each == kind);
 
-    public int UnknownButDone => _entries.Count(entry => _outcomes.TryGetValue(entry, out var kind) && kind == OutcomeKind.Unknown);
+    public int UnknownButDone =>
+        _entries.Count(entry => _outcomes.TryGetValue(entry, out var kind) && kind == OutcomeKind.Unknown);
 
     public ListRequest Begin(bool isRead) => new(++_requests, isRead, _knownLength);
 
@@ -51,7 +52,8 @@ internal sealed class ListJudge(Verdicts verdicts)
         }
         if (list.Length < request.KnownLength + (request.IsRead ? 0 : 1))
         {
-            verdicts.Add("linearizability", $"request {request.Number} sees {list.Length} of {request.KnownLength} writes");
+            verdicts.Add(
+                "linearizability", $"request {request.Number} sees {list.Length} of {request.KnownLength} writes");
         }
         _knownLength = Math.Max(_knownLength, list.Length);
     }

@@ -7,7 +7,7 @@ namespace Synod.Simulator.Catalog;
 internal static class LibraryWorlds
 {
     public static WorldKind Log { get; } =
-        new("library-log", "The library's driver of a log, on its file store", static run => Run(run, isRegister: false))
+        new("library-log", "The library's driver of a log", static run => Run(run, isRegister: false))
         {
             Batch = new(1, 20),
         };
@@ -30,11 +30,11 @@ internal static class LibraryWorlds
             new("a write with an unknown outcome takes effect", world.Lists.UnknownButDone),
             new("a snapshot replaces the records", world.Hosts.Sum(static host => host.Store.Snapshots)),
             new("a failed write stops a member", world.Hosts.Sum(static host => host.FailedWrites)),
-            new("a failed write is there after the restart", world.Hosts.Sum(static host => host.Store.SurvivingWrites)),
+            new("a failed write survives a restart", world.Hosts.Sum(static host => host.Store.SurvivingWrites)),
         ];
         if (!isRegister)
         {
-            situations.Add(new("a peer's snapshot is installed", world.Hosts.Sum(static host => host.InstalledSnapshots)));
+            situations.Add(new("a snapshot is installed", world.Hosts.Sum(static host => host.InstalledSnapshots)));
             situations.Add(new("a snapshot is sent in several pieces", world.LaterPieces));
         }
         return SeedResult.Of(world.Scheduler, world.Verdicts.All, situations);

@@ -113,7 +113,7 @@ public sealed class RecordFile : IRecordStore, IDisposable
         Check.That(isComplete); // Neither operation runs in the background.
         if (completion.Error is not null)
         {
-            _fault = $"The records could not be written: {completion.Error}. Repair the disk, and open the store again.";
+            _fault = $"The records could not be written: {completion.Error}. Repair the disk, and reopen the store.";
         }
         ThrowIfFailed();
     }

@@ -34,7 +34,7 @@ internal static class RecordFileFormat
         return InBlocks(StateRecord.Write((ulong)offset, writer.Written));
     }
 
-    /// <summary>A file with as much room as its records take. So the cost of copying it is spread over the appends.</summary>
+    /// <summary>The file has as much room as its records take, so that a large store is copied rarely.</summary>
     public static byte[] NewFile(IReadOnlyList<byte[]> records, out int end)
     {
         var batch = Batch(OffsetOfMark(Marks), records);

@@ -112,7 +112,8 @@ internal static class Layouts
     private static readonly Layout[] Drivers =
     [
         .. SnapshotMessages,
-        For<Addressed>(92, (f, m) => new(f.Of(m.Cluster), f.Of(m.From), f.Of(m.To), f.OneOf(DriverMessages, m.Message))),
+        For<Addressed>(92, (f, m) => new(
+            f.Of(m.Cluster), f.Of(m.From), f.Of(m.To), f.OneOf(DriverMessages, m.Message))),
         For<Identity>(93, (f, m) => new(f.Of(m.ClusterName), f.Of(m.Self), f.Of(m.Configuration))),
         For<Started>(94, (f, m) => new(f.Of(m.Life))),
         For<NumberedCommand>(95, (f, m) => new(

@@ -76,7 +76,7 @@ public abstract class Driver
         ArgumentNullException.ThrowIfNull(cluster);
         if (cluster.IncarnationOf(self) != Configuration.FirstIncarnation)
         {
-            throw new ArgumentException($"{self} is not a member of the cluster in its first incarnation.", nameof(self));
+            throw new ArgumentException($"{self} is not a founding member of the cluster.", nameof(self));
         }
         MemberStore.Format(store, new Identity(Value.FromText(name), self, cluster.ToValue()));
     }
@@ -102,7 +102,11 @@ public abstract class Driver
         catch (Exception e)
         {
             _failure = e;
-            _requests.FailAll($"The member has stopped: {e.Message}");
+            var later = _requests.FailAll($"The member has stopped: {e.Message}");
+            if (later.Count > 0)
+            {
+                throw new AggregateException([e, .. later]);
+            }
             throw;
         }
         finally

@@ -9,7 +9,7 @@ public interface ITransport
     /// <summary>The length of the longest frame. It fits into a UDP datagram.</summary>
     const int FrameBytesMax = 65_000;
 
-    /// <summary>Sends a frame without waiting. If the receiver is down or slow, drop the frame and do not throw.</summary>
+    /// <summary>Sends a frame without waiting. If the receiver is down or slow, drop it and do not throw.</summary>
     /// <param name="receiver">Another member.</param>
     /// <param name="frame">The bytes. The transport may keep the array.</param>
     void Send(NodeId receiver, byte[] frame);

@@ -1,6 +1,6 @@
 namespace Synod.Paxos.Drivers;
 
-/// <summary>The store of a driver: the member's identity, the number of its life, and the algorithm's records.</summary>
+/// <summary>A driver's store: the member's identity, the number of its life, and the algorithm's records.</summary>
 internal sealed class MemberStore
 {
     private readonly IRecordStore _store;
@@ -37,7 +37,7 @@ internal sealed class MemberStore
     /// <summary>No earlier process has had this number. So late messages of such a process are recognized.</summary>
     public ulong Life { get; }
 
-    /// <summary>The appended records must outweigh the last snapshot. Otherwise a large state would be written often.</summary>
+    /// <summary>The new records must outweigh the last snapshot, so that a large state is written rarely.</summary>
     public bool IsSnapshotDue => _appendedBytes >= Math.Max(_snapshotAfterBytes, _snapshotBytes);
 
     public static void Format(IRecordStore store, Identity identity)
@@ -51,7 +51,7 @@ internal sealed class MemberStore
         store.Append([PaxosCodec.Encode(new Started(0))]);
         if (store.Load() is not [var loaded, _] || !loaded.AsSpan().SequenceEqual(frame))
         {
-            throw new InvalidOperationException("The store's Load does not return what Replace and Append have written.");
+            throw new InvalidOperationException("The store does not return what Replace and Append have written.");
         }
     }
 

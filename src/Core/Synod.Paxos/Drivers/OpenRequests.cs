@@ -49,12 +49,26 @@ internal sealed class OpenRequests
         }
     }
 
-    public void FailAll(string reason)
+    /// <summary>Ends all requests, even if their callbacks throw. A callback that tries again does so.</summary>
+    /// <returns>The exceptions of the callbacks.</returns>
+    public List<Exception> FailAll(string reason)
     {
-        Expire(Instant.Never, () => reason);
         while (_arrived.TryDequeue(out var arrival))
         {
-            arrival.Request.Fail(reason);
+            _begun.Enqueue(arrival.Request);
         }
+        List<Exception> thrown = [];
+        while (_begun.TryDequeue(out var request))
+        {
+            try
+            {
+                request.Fail(reason);
+            }
+            catch (Exception e)
+            {
+                thrown.Add(e);
+            }
+        }
+        return thrown;
     }
 }

@@ -3,7 +3,7 @@ namespace Synod.Paxos.Drivers;
 /// <summary>How a request has ended.</summary>
 public enum OutcomeKind
 {
-    /// <summary>It has taken effect or may still do so, but at most once. A new request could repeat the effect.</summary>
+    /// <summary>It may have taken effect, or may still do so, at most once. A new request could repeat that.</summary>
     Unknown,
 
     /// <summary>It has no effect, and never will. It is safe to make the request again.</summary>

@@ -40,10 +40,11 @@ internal sealed class OwnChanges(NodeId self, Configuration cluster, DriverOptio
                 _backoff.Reset();
                 first.Request.Succeed(_result);
                 break;
-            case var _ when reply.Kind == ReplyKind.Nack && reply.Ballot == _proposer.Ballot && _prepareAt == Instant.Never:
-                // One refusal is enough, because the acceptors that could still complete a quorum may be down.
-                _prepareAt = now + _backoff.Next(draw);
-                break;
+        }
+        // One refusal plans the next attempt, because the acceptors that could still complete a quorum may be down.
+        if (reply.Kind == ReplyKind.Nack && reply.Ballot == _proposer.Ballot && _prepareAt == Instant.Never)
+        {
+            _prepareAt = now + _backoff.Next(draw);
         }
     }
 

@@ -2,7 +2,7 @@ using Synod.Paxos.Multi;
 
 namespace Synod.Paxos.Drivers;
 
-/// <summary>Numbers the commands of this member, and sends each one to the leader until its request has ended.</summary>
+/// <summary>Numbers this member's commands, and sends each one to the leader until its request has ended.</summary>
 internal sealed class OwnCommands(Replica replica, ReplicaOutput output, ulong life, DriverOptions options)
 {
     private sealed class Numbered(Request request, ulong sequence, Value bytes)

@@ -16,7 +16,7 @@ internal sealed class OwnReads(Replica replica, ReplicaOutput output, ulong life
     private readonly Queue<Read> _asked = new();
     private readonly Queue<(Read Read, Slot Index)> _answered = new();
 
-    /// <summary>Each life has its own numbers. Otherwise a late answer to an earlier process could serve a read.</summary>
+    /// <summary>Each life has its own numbers. Otherwise a late answer to an earlier one could serve a read.</summary>
     private ulong _question = life << QuestionBitsPerLife;
 
     public bool CanAsk => _asked.Count == 0 && _waiting.Count > 0;

@@ -34,7 +34,7 @@ public sealed class ReplicatedLog : Driver
     /// <param name="machine">A machine in its empty state.</param>
     /// <param name="options">Null for the defaults.</param>
     /// <exception cref="InvalidOperationException">The store is empty, or belongs to a register.</exception>
-    /// <exception cref="FormatException">A record is damaged, or is from a later release.</exception>
+    /// <exception cref="FormatException">A record is damaged, missing, or from a later release.</exception>
     public ReplicatedLog(IRecordStore store, ITransport transport, IStateMachine machine, DriverOptions? options = null)
         : base(store, transport, options)
     {
@@ -136,8 +136,14 @@ public sealed class ReplicatedLog : Driver
         var number = 0UL;
         foreach (var record in records.Where(static record => record is not SnapshotPiece))
         {
+            var state = record as StateRecord? ?? throw MemberStore.Unexpected(record);
             number++;
-            _replica.Recover(record as StateRecord? ?? throw MemberStore.Unexpected(record), number, _output);
+            _replica.Recover(state, number, _output);
+            if (state.Kind is StateRecordKind.ChosenUpTo or StateRecordKind.Jumped && _replica.ChosenUpTo < state.Slot)
+            {
+                throw new FormatException(
+                    $"The store has lost records: it had slot {state.Slot}, but ends at slot {_replica.ChosenUpTo}.");
+            }
             Apply();
             _output.Clear();
         }
@@ -212,7 +218,8 @@ public sealed class ReplicatedLog : Driver
         _snapshot = _state.Save();
         Store.Replace([.. _snapshot.Pieces(), .. _replica.RecordsAfterChosen()]);
         // The decrees since the previous snapshot stay, so that a peer that is a little behind needs no snapshot.
-        _replica.Forget(Slot.Min(previous, _uploads.OldestSlot(Now)));
+        _uploads.DropUnused(Now);
+        _replica.Forget(_uploads.Slots.Aggregate(previous, Slot.Min));
     }
 
     private static string Describe(ReplicaEvent happened) => happened.Kind switch

@@ -53,15 +53,14 @@ public sealed class ReplicatedRegister : Driver
 
     private protected override void Step(NodeId sender, object message)
     {
-        var next = _state;
         switch (message)
         {
             case Prepare prepare when prepare.Ballot.Node == sender && IsWithinReach(prepare.Ballot):
-                _held.Enqueue((sender, _state.Step(Self, prepare, out next)));
+                Answer(sender, prepare);
                 break;
             case Accept accept when accept.Ballot.Node == sender && IsWithinReach(accept.Ballot) && accept.Next.IsNone:
                 PaxosCodec.Decode<MarkedValue>(accept.Value.Span); // An unreadable value would stop every member.
-                _held.Enqueue((sender, _state.Step(Self, accept, out next)));
+                Answer(sender, accept);
                 break;
             case Reply reply when reply.From == sender && IsWithinReach(reply.Promised):
                 _replies.Enqueue(reply);
@@ -69,7 +68,6 @@ public sealed class ReplicatedRegister : Driver
             default:
                 throw new FormatException($"A register cannot use this {message.GetType()}.");
         }
-        _state = next;
     }
 
     private protected override bool Finish()
@@ -103,16 +101,21 @@ public sealed class ReplicatedRegister : Driver
     /// </summary>
     private void Broadcast(object message)
     {
-        var next = _state;
-        var reply = message is Prepare prepare
-            ? _state.Step(Self, prepare, out next)
-            : _state.Step(Self, (Accept)message, out next);
-        _state = next;
-        _held.Enqueue((Self, reply));
+        Answer(Self, message);
         foreach (var voter in Cluster.Voters.Where(voter => voter != Self))
         {
             _held.Enqueue((voter, message));
         }
+    }
+
+    /// <summary>Passes a Prepare or an Accept to this member's acceptor.</summary>
+    private void Answer(NodeId proposer, object message)
+    {
+        var before = _state;
+        var reply = message is Prepare prepare
+            ? before.Step(Self, prepare, out _state)
+            : before.Step(Self, (Accept)message, out _state);
+        _held.Enqueue((proposer, reply));
     }
 
     private void StoreState()

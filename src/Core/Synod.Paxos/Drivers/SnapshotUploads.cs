@@ -6,10 +6,13 @@ namespace Synod.Paxos.Drivers;
 /// </summary>
 internal sealed class SnapshotUploads(PeerLinks links, DriverOptions options)
 {
-    /// <summary>After its last request, the peer needs time to store the snapshot and to fetch the next decrees.</summary>
+    /// <summary>After its last request, the peer must store the snapshot and fetch the next decrees.</summary>
     private const int FailureTimeoutsKept = 5;
 
     private readonly SortedDictionary<NodeId, (Snapshot Snapshot, Instant UsedAt)> _offers = [];
+
+    /// <summary>Each peer will need the decrees after the slot of its snapshot.</summary>
+    public IEnumerable<Slot> Slots => _offers.Values.Select(static offer => offer.Snapshot.Slot);
 
     public void Offer(Instant now, NodeId peer, Snapshot snapshot) => Send(now, peer, snapshot, offset: 0);
 
@@ -22,22 +25,13 @@ internal sealed class SnapshotUploads(PeerLinks links, DriverOptions options)
         }
     }
 
-    /// <summary>Drops unused offers. The peers of the others will need the decrees after the returned slot.</summary>
-    public Slot OldestSlot(Instant now)
+    public void DropUnused(Instant now)
     {
-        var oldest = new Slot(Slot.NumberMax);
-        foreach (var (peer, offer) in _offers.ToArray())
+        var kept = options.FailureTimeout * FailureTimeoutsKept;
+        foreach (var (peer, _) in _offers.Where(offer => now - offer.Value.UsedAt > kept).ToList())
         {
-            if (now - offer.UsedAt > options.FailureTimeout * FailureTimeoutsKept)
-            {
-                _offers.Remove(peer);
-            }
-            else
-            {
-                oldest = Slot.Min(oldest, offer.Snapshot.Slot);
-            }
+            _offers.Remove(peer);
         }
-        return oldest;
     }
 
     private void Send(Instant now, NodeId peer, Snapshot snapshot, uint offset)

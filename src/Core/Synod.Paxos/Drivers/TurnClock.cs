@@ -1,6 +1,6 @@
 namespace Synod.Paxos.Drivers;
 
-/// <summary>Turns the readings of the host's clock into instants, and refuses a clock on which no timer works.</summary>
+/// <summary>Turns the host's readings into instants, and refuses a clock on which no timer works.</summary>
 internal sealed class TurnClock
 {
     private const int IdleTurnsAtOneInstantMax = 1000;

@@ -1,4 +1,3 @@
-using System.Numerics;
 using Synod.Paxos.Drivers;
 
 namespace Synod.Paxos.Tests.Drivers;
@@ -39,7 +38,7 @@ public sealed class DriverFrameTests
         {
             var content = Convert.FromHexString(Examples[i % Examples.Length].Content);
             content[random.Next(2, content.Length)] = (byte)random.Next(256);
-            byte[] frame = [.. content, .. BitConverter.GetBytes(~content.Aggregate(uint.MaxValue, BitOperations.Crc32C))];
+            byte[] frame = [.. content, .. BitConverter.GetBytes(Crc32C.Of(content))];
             var error = Record.Exception(() => Assert.Equal(frame, PaxosCodec.Encode(PaxosCodec.Decode(frame))));
             Assert.True(error is null or FormatException, $"{Convert.ToHexString(frame)}: {error?.Message}");
         }

@@ -1,4 +1,6 @@
 using Synod.Paxos.Drivers;
+using Log = Synod.Paxos.Multi;
+using Register = Synod.Paxos.Registers;
 
 namespace Synod.Paxos.Tests.Drivers;
 
@@ -27,8 +29,33 @@ public sealed class HostDutyTests
         Assert.Throws<ArgumentException>(() => Driver.Format(new MemoryStore(), "test", new NodeId(4), Three));
 
     [Fact]
-    public void A_store_that_keeps_nothing_is_refused() =>
-        AssertRefused("does not return", () => Driver.Format(new MemoryStore { DropsAppends = true }, "a", First, Three));
+    public void A_store_that_keeps_nothing_is_refused() => AssertRefused(
+        "does not return", () => Driver.Format(new MemoryStore { DropsAppends = true }, "a", First, Three));
+
+    [Fact]
+    [Checklist("28")]
+    public void A_store_that_has_lost_chosen_decrees_is_refused()
+    {
+        var leader = _cluster.Leader;
+        _cluster.Append(leader, "a");
+        _cluster.Append(leader, "b");
+        leader.Store.Records.RemoveAll(static frame =>
+            PaxosCodec.Decode(frame) is Log.StateRecord { Kind: Log.StateRecordKind.Accepted });
+        Assert.Contains("lost records", Assert.Throws<FormatException>(() => _cluster.Start(leader)).Message);
+    }
+
+    [Fact]
+    public void A_callback_that_tries_again_after_the_stop_keeps_no_other_request_open()
+    {
+        var leader = _cluster.Leader;
+        List<Outcome> outcomes = [];
+        leader.Store.Failure = new IOException("disk full");
+        leader.Append("a", _ => leader.Append("a", outcomes.Add));
+        leader.Append("b", outcomes.Add);
+        var thrown = Assert.Throws<AggregateException>(() => leader.Driver!.Turn(_cluster.Clock));
+        Assert.Same(leader.Store.Failure, thrown.InnerException);
+        Assert.Single(outcomes);
+    }
 
     [Fact]
     public void The_store_of_a_log_is_not_opened_as_a_register()
@@ -77,7 +104,8 @@ public sealed class HostDutyTests
         var member = cluster.Members[0];
         cluster.Start(member, new TextMachine { RestoresNothing = true });
         cluster.Append(member, "a");
-        AssertRefused("Restore must", () => Enumerable.Range(0, 100).ToList().ForEach(_ => cluster.Append(member, "b")));
+        AssertRefused(
+            "Restore must", () => Enumerable.Range(0, 100).ToList().ForEach(_ => cluster.Append(member, "b")));
 
         cluster.Start(member);
         Assert.StartsWith("abbb", cluster.Read(member), StringComparison.Ordinal);
@@ -122,8 +150,8 @@ public sealed class HostDutyTests
             heartbeat with { Cluster = 1 },
             heartbeat with { To = new NodeId(3) },
             heartbeat with { From = new NodeId(4) },
-            heartbeat with { Message = new Synod.Paxos.Registers.Prepare(default) },
-            heartbeat with { Message = new Synod.Paxos.Multi.Forward(Value.FromText("no command")) },
+            heartbeat with { Message = new Register.Prepare(default) },
+            heartbeat with { Message = new Log.Forward(Value.FromText("no command")) },
             heartbeat with { Message = new SnapshotPiece(new SnapshotId(new Slot(9), 1, 0), 0, Value.FromText("x")) },
         ];
         foreach (var frame in wrong.Select(static each => PaxosCodec.Encode(each)).Append([]).Append(new byte[70_000]))
