@@ -8,17 +8,21 @@ using Synod.Paxos.Drivers;
 internal sealed class ZeroMqTransport : IWaitingTransport, IDisposable
 {
     private readonly PullSocket _inbox = new();
-    private readonly Dictionary<NodeId, PushSocket> _peers;
+    private readonly Dictionary<NodeId, PushSocket> _peers = [];
 
     public ZeroMqTransport(NodeId self, Dictionary<NodeId, IPEndPoint> addresses)
     {
         _inbox.Options.MaxMsgSize = ITransport.FrameBytesMax;
         _inbox.Bind($"tcp://{addresses[self]}");
-        _peers = addresses.Where(peer => peer.Key != self)
-            .ToDictionary(peer => peer.Key, peer => new PushSocket($">tcp://{peer.Value}"));
+        foreach (var (peer, address) in addresses.Where(member => member.Key != self))
+        {
+            _peers[peer] = new PushSocket();
+            _peers[peer].Options.DelayAttachOnConnect = true; // Queue nothing for a peer that is down.
+            _peers[peer].Connect($"tcp://{address}");
+        }
     }
 
-    // The queue of a peer that is down fills up. Further frames are dropped, and the driver repeats what matters.
+    // A frame that finds no room is dropped. The driver repeats what matters.
     public void Send(NodeId receiver, byte[] frame) => _peers[receiver].TrySendFrame(frame);
 
     public byte[]? Receive() => _inbox.TryReceiveFrameBytes(out var frame) ? frame : null;
