@@ -21,7 +21,8 @@ public sealed class RecordFileTests
     }
 
     [Fact]
-    [Checklist("11", "45")]
+    [Trait("Category", "Slow")]
+    [Checklist("11")]
     public void After_a_torn_write_each_completed_batch_is_there_and_the_last_one_whole_or_not_at_all()
     {
         var crashes = 0;
