@@ -7,12 +7,28 @@ namespace Synod.Repository.Tests.Reference;
 /// <summary>The commands and settings of the executable, from the definitions that its help prints.</summary>
 internal static partial class CommandTables
 {
+    /// <summary>A flag that so many commands share is explained once.</summary>
+    private const int CommonUsesMin = 15;
+
     private static readonly Command Root = (Command)Product.Read("SynodCommandLine.BuildRoot")!;
     private static readonly Command Serve = Root.Subcommands.Single(command => command.Name == "serve");
 
+    private static readonly string[][] CommonRows =
+    [
+        .. from row in RowsBelow(Root)
+           group row by string.Join('|', row) into equal
+           where equal.Count() >= CommonUsesMin
+           select equal.First(),
+    ];
+
     public static string Settings() => Markdown.Table(["flag", "meaning", "default"], RowsOf(Serve));
 
-    public static string Commands() => "\n\n" + SectionsBelow("synod", Root);
+    public static string Commands() =>
+        "\n\n## Common flags" + Markdown.Table(["flag", "meaning", "default"], CommonRows)
+        + SectionsBelow("synod", Root);
+
+    private static IEnumerable<string[]> RowsBelow(Command parent) =>
+        parent.Subcommands.SelectMany(command => RowsOf(command).Concat(RowsBelow(command)));
 
     private static string SectionsBelow(string path, Command parent) => string.Concat(
         from command in parent.Subcommands
@@ -30,8 +46,12 @@ internal static partial class CommandTables
         {
             return "\n\nIts flags are the [server settings](server-settings.md).\n\n";
         }
-        var rows = RowsOf(command);
-        return rows.Count == 0 ? "\n\n" : Markdown.Table(["argument or flag", "meaning", "default"], rows);
+        var isCommon = RowsOf(command).ToLookup(row => CommonRows.Any(common => common.SequenceEqual(row)));
+        var names = string.Join(", ", isCommon[true].Select(row => $"`{row[0].Split('`', ' ')[1]}`"));
+        var own = isCommon[false].Any()
+            ? Markdown.Table(["argument or flag", "meaning", "default"], isCommon[false])
+            : "\n\n";
+        return names.Length == 0 ? own : $"{own}[Common flags](#common-flags): {names}\n\n";
     }
 
     private static List<string[]> RowsOf(Command command) =>

@@ -1,33 +1,24 @@
-using static System.FormattableString;
-
 namespace Synod.Repository.Tests.Reference;
 
 /// <summary>The commands of the Redis API, from the table that dispatches them.</summary>
 internal static class RedisTable
 {
     public static string Commands() => Markdown.Table(
-        ["command", "arguments", "after `MULTI`", "in a script"],
-        ((IEnumerable<object>)Product.Read("CommandTable.All")!).Select(Row)
-            .OrderBy(row => row[0].Trim('`'), StringComparer.Ordinal));
+        ["after `MULTI`", "in a script", "commands"],
+        from command in (IEnumerable<object>)Product.Read("CommandTable.All")!
+        group $"`{Read(command, "Name")}`".ToUpperInvariant()
+            by (InMulti: InMulti(command), InScript: Read(command, "Function") is null ? "no" : "yes") into kind
+        orderby kind.Count() descending
+        select new[] { kind.Key.InMulti, kind.Key.InScript, string.Join(", ", kind.Order(StringComparer.Ordinal)) });
 
-    private static string[] Row(object command)
+    private static string InMulti(object command) => Read(command, "InMulti")!.ToString() switch
     {
-        // As in Redis, the arity counts the name, and a negative one is a minimum.
-        var arity = (int)Read("Arity")!;
-        return
-        [
-            $"`{Read("Name")}`".ToUpperInvariant(),
-            arity < 0 ? Invariant($"{-arity - 1} or more") : Invariant($"{arity - 1}"),
-            Read("InMulti")!.ToString() switch
-            {
-                "Queued" => "queued",
-                "Refused" => "refused",
-                "RunsAtOnce" => "runs at once",
-                var other => throw new InvalidOperationException($"InMulti.{other} needs a text here."),
-            },
-            Read("Function") is null ? "no" : "yes",
-        ];
+        "Queued" => "queued",
+        "Refused" => "refused",
+        "RunsAtOnce" => "runs at once",
+        var other => throw new InvalidOperationException($"InMulti.{other} needs a text here."),
+    };
 
-        object? Read(string property) => command.GetType().GetProperty(property)!.GetValue(command);
-    }
+    private static object? Read(object command, string property) =>
+        command.GetType().GetProperty(property)!.GetValue(command);
 }
