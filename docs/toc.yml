@@ -44,6 +44,7 @@
   - href: operate/kubernetes.md
   - href: operate/members.md
   - href: operate/backup-and-restore.md
+    - href: operate/undo-and-usage.md
   - href: operate/upgrade-and-restart.md
   - href: operate/security.md
   - href: operate/monitoring.md
@@ -78,7 +79,10 @@
   - href: reference/audit-lines.md
   - href: reference/the-consoles-api.md
   - href: reference/limits-and-options-of-backups.md
+    - href: reference/undo-in-detail.md
+    - href: reference/usage.md
   - href: reference/the-data-directory.md
+    - href: reference/notes-on-platforms.md
   - href: reference/data-formats-and-older-releases.md
   - href: reference/round-trips.md
   - href: reference/lock-keys-and-lease-times.md
@@ -178,6 +182,13 @@
     - href: decisions/0144-the-old-authority-signs-the-new-one.md
     - href: decisions/0145-the-check-takes-the-view-of-the-majority.md
     - href: decisions/0147-a-member-checks-its-next-start.md
+    - href: decisions/0150-an-undo-is-an-ordinary-client.md
+    - href: decisions/0151-an-undo-leaves-what-clients-hold.md
+    - href: decisions/0152-usage-is-counted-on-demand.md
+    - href: decisions/0153-members-count-requests-by-user.md
+    - href: decisions/0154-one-viewer-shows-the-values-of-all-stores.md
+    - href: decisions/0156-a-driver-leaves-its-host-one-duty.md
+    - href: decisions/0157-a-record-file-syncs-twice.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md
