@@ -44,7 +44,7 @@
   - href: operate/kubernetes.md
   - href: operate/members.md
   - href: operate/backup-and-restore.md
-    - href: operate/undo-and-usage.md
+  - href: operate/undo-and-usage.md
   - href: operate/upgrade-and-restart.md
   - href: operate/security.md
   - href: operate/monitoring.md
@@ -79,10 +79,10 @@
   - href: reference/audit-lines.md
   - href: reference/the-consoles-api.md
   - href: reference/limits-and-options-of-backups.md
-    - href: reference/undo-in-detail.md
-    - href: reference/usage.md
+  - href: reference/undo-in-detail.md
+  - href: reference/usage.md
   - href: reference/the-data-directory.md
-    - href: reference/notes-on-platforms.md
+  - href: reference/notes-on-platforms.md
   - href: reference/data-formats-and-older-releases.md
   - href: reference/round-trips.md
   - href: reference/lock-keys-and-lease-times.md
