@@ -7,14 +7,15 @@ public sealed partial class FolderTests
 {
     private const string Stores = "src/Node/Synod.Node/Stores/";
 
-    /// <summary>The list of all stores, and the public types that have a member for a store.</summary>
+    /// <summary>The list of all stores, the public types that have a member for a store, and their counters.</summary>
     private static readonly string[] MayNameStores =
     [
         Stores + "StoreKinds.cs",
         .. new[]
         {
             "Backup/BackupFile", "Backup/RecoveredNumbers", "ForwardedTypes", "HostedApis", "HostedNode", "NodeHost",
-            "NodeHostOptions", "StandbyStores", "Stores/ImportedGroup",
+            "NodeHostOptions", "StandbyStores", "Stores/ImportedGroup", "Usage/Space/BucketSpace",
+            "Usage/Space/RegisterWalk",
         }.Select(static name => $"src/Node/Synod.Hosting/{name}.cs"),
     ];
 

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Synod.Contracts;
-using Synod.Hosting.Usage.Space;
 
 namespace Synod.Hosting;
 
@@ -12,9 +11,6 @@ internal interface IStoreView
 {
     /// <summary>The name of its page, which is served at <c>/console/PAGE</c>.</summary>
     string Page { get; }
-
-    /// <summary>Counts the store for <c>synod usage</c>.</summary>
-    ISpaceSource Space { get; }
 
     /// <summary>Whether the page shows the group that has this state.</summary>
     bool Shows(IStateMachine state);

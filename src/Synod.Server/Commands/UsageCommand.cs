@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Synod.Hosting.Load;
 using Synod.Hosting.Usage;
-using Synod.Hosting.Usage.Load;
 using Synod.Hosting.Usage.Space;
 using Synod.Server.Usage;
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Grpc.Core;
 using Synod.Client.Etcd;
+using Synod.Hosting.Load;
 using Synod.Hosting.Usage;
 using Synod.Server.Actions;
 

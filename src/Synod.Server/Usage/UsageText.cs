@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Synod.Hosting.Load;
 using Synod.Hosting.Usage;
 using Synod.Hosting.Usage.Space;
 using Synod.Server.Actions;

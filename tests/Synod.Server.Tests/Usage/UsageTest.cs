@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Synod.EndToEnd.Tests.Overload;
+using Synod.Hosting.Load;
 using Synod.Hosting.Usage;
 using Synod.Server.CommandLine;
 using Synod.Server.Tests.Apis;

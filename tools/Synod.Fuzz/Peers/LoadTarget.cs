@@ -1,5 +1,4 @@
-using Synod.Hosting.Usage;
-using Synod.Hosting.Usage.Load;
+using Synod.Hosting.Load;
 
 namespace Synod.Fuzz.Peers;
 

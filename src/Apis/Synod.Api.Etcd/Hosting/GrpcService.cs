@@ -2,8 +2,8 @@ using Google.Protobuf;
 using Synod.Api.Etcd.Coordination;
 using Synod.Api.Etcd.Protocol;
 using Synod.Hosting.Audit;
+using Synod.Hosting.Load;
 using Synod.Hosting.Serving;
-using Synod.Hosting.Usage.Load;
 using Synod.KeyValue;
 
 namespace Synod.Api.Etcd.Hosting;

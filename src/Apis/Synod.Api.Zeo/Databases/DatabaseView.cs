@@ -12,7 +12,7 @@ using Synod.Objects.Storage;
 namespace Synod.Api.Zeo.Databases;
 
 /// <summary>Shows the object databases of a node in the console.</summary>
-internal sealed class DatabaseView : IStoreView
+internal sealed class DatabaseView : ICountedView
 {
     private const int ShownBytesMax = 2 << 20;
 

@@ -10,7 +10,7 @@ using Synod.ZooKeeper;
 namespace Synod.Api.ZooKeeper.Monitoring;
 
 /// <summary>Shows the tree in the console.</summary>
-internal sealed class TreeView : IStoreView
+internal sealed class TreeView : ICountedView
 {
     private const int RowsMax = 25;
 

@@ -8,11 +8,11 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Synod.Engine.Requests;
 using Synod.Hosting.Http.InProcess;
+using Synod.Hosting.Load;
 using Synod.Hosting.Logging;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Serving;
 using Synod.Hosting.Threads;
-using Synod.Hosting.Usage.Load;
 using Synod.Transport.Tls;
 
 namespace Synod.Hosting.Http;

@@ -2,9 +2,9 @@ using System.IO.Compression;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
+using Synod.Hosting.Load;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Serving;
-using Synod.Hosting.Usage.Load;
 
 namespace Synod.Hosting.Http;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Synod.Contracts;
+using Synod.Hosting.Load;
 using Synod.Hosting.Metrics;
-using Synod.Hosting.Usage.Load;
 
 namespace Synod.Hosting.Serving;
 

@@ -5,7 +5,7 @@ using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Synod.Engine.Requests;
 using Synod.Hosting.Http;
-using Synod.Hosting.Usage.Load;
+using Synod.Hosting.Load;
 using Synod.Hosting.Usage.Space;
 
 namespace Synod.Hosting.Usage;

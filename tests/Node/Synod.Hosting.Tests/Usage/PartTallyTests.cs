@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Synod.Hosting.Load;
 using Synod.Hosting.Usage;
 using Synod.Hosting.Usage.Space;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Synod.Contracts.Frames;
-using Synod.Hosting.Usage;
-using Synod.Hosting.Usage.Load;
+using Synod.Hosting.Load;
 
 namespace Synod.Hosting.Tests.Usage;
 

@@ -14,6 +14,12 @@ internal interface ISpaceSource
     Task<PartTally?> CountAsync(SpaceSurvey survey);
 }
 
+/// <summary>The view of a store that <c>synod usage</c> counts too.</summary>
+internal interface ICountedView : IStoreView
+{
+    ISpaceSource Space { get; }
+}
+
 /// <summary>A store cannot be counted now. The message completes a sentence that ends with "because".</summary>
 internal sealed class UncountedException(string reason) : Exception(reason);
 
@@ -40,6 +46,6 @@ internal static class SpaceStores
     public static IEnumerable<ISpaceSource> SourcesWith(IEnumerable<IStoreView> views) =>
     [
         new KeysSpace(), new BucketSpace(), new RowSpace(),
-        .. views.Select(static view => view.Space).OfType<ISpaceSource>(),
+        .. views.OfType<ICountedView>().Select(static view => view.Space),
     ];
 }

@@ -1,3 +1,5 @@
+using Synod.Hosting.Load;
+
 namespace Synod.Hosting.Usage.Space;
 
 /// <summary>The size of some data.</summary>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Synod.Hosting.Usage.Load;
+namespace Synod.Hosting.Load;
 
 /// <summary>The requests of one API, by user. Any thread may use it.</summary>
 internal sealed class UserRequests

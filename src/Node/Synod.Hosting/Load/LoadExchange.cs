@@ -3,7 +3,7 @@ using Synod.Node;
 using Synod.Node.Cluster;
 using Synod.Storage.Identity;
 
-namespace Synod.Hosting.Usage.Load;
+namespace Synod.Hosting.Load;
 
 /// <summary>
 /// Collects the recent requests of all members by an inquiry. That needs no leader and no gate, and costs nothing until

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace Synod.Hosting.Usage;
+namespace Synod.Hosting.Load;
 
 /// <summary>
 /// Any name as text that is safe for a terminal, and from which its bytes follow. A byte that belongs to no visible

@@ -1,4 +1,4 @@
-namespace Synod.Hosting.Usage.Load;
+namespace Synod.Hosting.Load;
 
 /// <summary>A number of requests with their bytes.</summary>
 internal readonly record struct Traffic(long Requests, long ReceivedBytes, long SentBytes)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Synod.Hosting.Metrics;
 
-namespace Synod.Hosting.Usage.Load;
+namespace Synod.Hosting.Load;
 
 /// <summary>The requests that this member has served, by API and user. Any thread may use it.</summary>
 internal sealed class NodeLoad(TimeProvider time)

@@ -2,7 +2,7 @@ using System.Text;
 using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
 
-namespace Synod.Hosting.Usage.Load;
+namespace Synod.Hosting.Load;
 
 /// <summary>Asks a member for its recent requests.</summary>
 /// <param name="Cluster">The id of the cluster.</param>
