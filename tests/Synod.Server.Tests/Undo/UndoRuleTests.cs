@@ -105,6 +105,29 @@ public sealed class UndoRuleTests
         }
     }
 
+    [Theory]
+    [InlineData((byte)StoreSlice.Keys)]
+    [InlineData((byte)StoreSlice.Events)]
+    public void Random_slices_yield_no_more_than_they_hold(byte kind)
+    {
+        var random = new Random(kind);
+        var versions = 0;
+        for (var round = 0; round < 5000; round++)
+        {
+            // Mostly zeros, because most other lengths end the slice at once.
+            byte[] slice = [kind, .. random.GetItems<byte>([.. new byte[12], 1, 2, 255, 255], random.Next(120))];
+            var bytes = 0;
+
+            SliceVersions.TryRead(slice, version =>
+            {
+                versions++;
+                bytes += sizeof(long) + version.Key.Length + (version.Value?.Length ?? 0);
+                Assert.True(bytes < slice.Length, Convert.ToHexString(slice));
+            });
+        }
+        Assert.InRange(versions, 100, int.MaxValue);
+    }
+
     [Fact]
     public void A_batch_ends_at_its_count_at_its_size_and_at_another_kind()
     {
