@@ -33,6 +33,9 @@ internal static class RegisterWriter
 
     private const long DraftMilliseconds = 10 * 60 * 1000;
 
+    /// <summary>The name of a draft begins with so much of its key. It must stay below the limit of 16 KiB.</summary>
+    private const int DraftPrefixBytesMax = 15 << 10;
+
     private const string StateFunction = $$"""
         local function state(key)
           local kind = redis.call('type', key).ok
@@ -129,7 +132,8 @@ internal static class RegisterWriter
     private static async Task<bool> WriteLargeAsync(
         RegisterClient client, int database, byte[] key, RegisterValue value, string expected)
     {
-        byte[] draft = [.. key, .. Encoding.ASCII.GetBytes($".synod-draft-{Guid.NewGuid():N}")];
+        byte[] draft =
+            [.. key.Take(DraftPrefixBytesMax), .. Encoding.ASCII.GetBytes($".synod-draft-{Guid.NewGuid():N}")];
         var command = DumpedValue.CreatorOf(value.Kind);
         foreach (var (place, words) in value.Words.Chunk(WordsPerCommandMax).Index())
         {

@@ -103,23 +103,30 @@ public sealed class RedisUndoTests : UndoTest
             "SELECT 0", $"RPUSH list {string.Join(' ', Enumerable.Range(0, 5000))}", $"PEXPIREAT list {end}",
             "HSET hash a 1", "SET text new", "SELECT 2", "ZADD ranks 1.5 a",
         ];
-        await File.WriteAllTextAsync($"{Backup}.aof", string.Concat(
-            from command in commands
-            let words = command.Split(' ')
-            select $"*{words.Length}\r\n"
-                + string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"))),
-            Deadline);
-        using var text = new StringWriter();
 
-        await SynodCommandLine.RunAsync(
-            ["register", "import", $"{Backup}.aof", "--endpoints", RedisAddress], text, text);
+        Assert.Equal("imported 4 keys", await ImportAsync(commands));
 
-        Assert.Equal("imported 4 keys", $"{text}".Trim());
         Assert.Equal(
             "5000|4999|a 1|-1|new|3",
             await SendAsync("llen list", "lindex list -1", "hgetall hash", "ttl hash", "get text", "dbsize"));
         Assert.InRange((long)await _client.SendAsync("ttl", "list"), 3000, 3640);
         Assert.Equal(1.5, (double)await _client.SendToAsync(2, "zscore", "ranks", "a"));
+    }
+
+    [Theory]
+    [InlineData(16 << 10, 3000, 1)]
+    [InlineData(1, 2048, 500)]
+    [InlineData(1, 2049, 500)]
+    public async Task An_import_takes_the_longest_names_and_the_largest_lists_again_and_again(
+        int nameBytes, int count, int wordBytes)
+    {
+        var name = new string('k', nameBytes);
+        var command = $"RPUSH {name} {string.Join(' ', Enumerable.Repeat(new string('v', wordBytes), count))}";
+
+        Assert.StartsWith("imported 1 key", await ImportAsync("SELECT 0", command), StringComparison.Ordinal);
+        Assert.StartsWith("imported 1 key", await ImportAsync("SELECT 0", command), StringComparison.Ordinal);
+
+        Assert.Equal($"{count}|1", await SendAsync($"llen {name}", "dbsize"));
     }
 
     public override async ValueTask DisposeAsync()
@@ -131,6 +138,20 @@ public sealed class RedisUndoTests : UndoTest
     private static string TextOf(RedisResult answer) => answer.Resp2Type == ResultType.Array
         ? string.Join(' ', Enumerable.Range(0, answer.Length).Select(i => TextOf(answer[i])))
         : (string?)answer ?? "";
+
+    private async Task<string> ImportAsync(params string[] commands)
+    {
+        await File.WriteAllTextAsync($"{Backup}.aof", string.Concat(
+            from command in commands
+            let words = command.Split(' ')
+            select $"*{words.Length}\r\n"
+                + string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"))),
+            Deadline);
+        using var text = new StringWriter();
+        await SynodCommandLine.RunAsync(
+            ["register", "import", $"{Backup}.aof", "--endpoints", RedisAddress], text, text);
+        return $"{text}".Trim();
+    }
 
     private async Task<string> SendAsync(params string[] commands)
     {
