@@ -81,7 +81,7 @@ internal sealed class PartOptions
         }
         if (parsed.GetValue(_rows) is { } table)
         {
-            yield return new TablePart(TableName.ParseSelection(table), ClientPort());
+            yield return new TablePart(TableName.ParseSelection(table), ClientPort(), now);
         }
 
         Target ClientPort() => TargetOf(() => JoinUrls(parsed.GetRequiredValue(_endpoints)));

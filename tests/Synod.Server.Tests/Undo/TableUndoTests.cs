@@ -1,3 +1,4 @@
+using Synod.Contracts.Typed;
 using Synod.Server.Tests.RowTools;
 
 namespace Synod.Server.Tests.Undo;
@@ -38,6 +39,26 @@ public sealed class TableUndoTests : RowsTest
         Assert.Equal("equal 1", await UndoAsync(0, Bills, "--replace"));
     }
 
+    [Fact]
+    public async Task An_expired_row_neither_returns_nor_takes_a_newer_row_with_it()
+    {
+        await StartAsync<Offers>(static options => options.Time = new EarlyClock());
+        await RequireLoginsAsync();
+        await RowsAsync("import", FileOf(OfferOf("gone", 2001), OfferOf("taken", 2001), OfferOf("open", 2999)));
+        await RunAsync(0, "backup", PathOf("backup"));
+        await StartAsync<Offers>();
+        await RequireLoginsAsync();
+        await RowsAsync("import", FileOf(LineOf("taken", BillOf("paid"))));
+
+        Assert.Equal("create 1, expired 2", await UndoAsync(0, Bills, "--replace", "--dry-run"));
+        Assert.Equal("create 1", await UndoAsync(0, Bills, "--replace"));
+
+        Assert.Contains("paid", (await GetAsync("taken")).Value, StringComparison.Ordinal);
+
+        static string OfferOf(string key, int year) =>
+            LineOf(key, BillOf(key).Replace("null", $"\"{year}-01-01T00:00:00Z\"", StringComparison.Ordinal));
+    }
+
     private async Task BackUpAsync(params string[] lines)
     {
         await StartAsync<Billing>();
@@ -54,4 +75,16 @@ public sealed class TableUndoTests : RowsTest
 
     private async Task<string> UndoAsync(int exitCode, string table, params string[] flags) => UndoTest.CountsOf(
         await RunAsync(exitCode, ["undo", PathOf("backup"), "--rows", table, "--yes", "--json", .. flags]));
+
+    private sealed class EarlyClock : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch;
+    }
+
+    private sealed class Offers() : ContractState(BillingJson.Default)
+    {
+        public Table<Bill> Bills => Table<Bill>("bills");
+
+        public TableIndex<Bill> ByDue => Bills.ExpiryIndex(nameof(Bill.Due));
+    }
 }

@@ -2,6 +2,7 @@ using Synod.Api.Console.Data;
 using Synod.Contracts.Typed;
 using Synod.Paxos;
 using Synod.TypedState.Exports;
+using Synod.TypedState.Indexes;
 using Synod.TypedState.Replication;
 using static System.FormattableString;
 
@@ -37,6 +38,13 @@ internal sealed class StoredRows(string state, Rows rows, ContractState machine)
         Unknown = shown.Unknown,
         Problem = shown.Problem,
     };
+
+    /// <summary>The rows that an expiry index removes at this time.</summary>
+    public IEnumerable<string> ExpiredKeys(string table, DateTimeOffset now) =>
+        from index in rows.TableOf(table).Indexes
+        where index.Definition.Kind == IndexKind.Expiry
+        from due in index.Entries.Between(IndexValue.OfTime(0), IndexValue.OfTime(now.UtcTicks))
+        select index.Definition.KeyOf(due.Key);
 
     /// <summary>A line has the shared fields only if they differ from those of its format's previous line.</summary>
     public IEnumerable<RowLine> Export(string table)

@@ -11,7 +11,7 @@ namespace Synod.Server.Undo.Parts;
 /// Rows of a typed state. They are written as <see cref="RowImport"/> writes them, and the condition is the etag. Only
 /// the application can tell whether two rows are equal, so a dry run stands in for their digests.
 /// </summary>
-internal sealed class TablePart(TableName only, Target target)
+internal sealed class TablePart(TableName only, Target target, DateTimeOffset now)
     : Part("rows", $"rows of {$"{only.State}/{only.Table}".TrimEnd('/')}", target)
 {
     private static readonly byte[] s_saved = [1];
@@ -26,11 +26,13 @@ internal sealed class TablePart(TableName only, Target target)
     {
         backup.Position = 0;
         using var export = TemporaryFile.Create();
+        HashSet<(string Table, string Key)> expired = [];
         foreach (var state in BackupRows.Read(backup, static _ => { }, Target.Cancellation))
         {
             foreach (var table in state.Tables.Where(table => only.Includes(table) && table.Rows > 0))
             {
                 _tables.Add(new TableName(table.State, table.Name));
+                expired.UnionWith(state.ExpiredKeys(table.Name, now).Select(key => (table.Name, key)));
                 foreach (var row in state.Export(table.Name))
                 {
                     export.Write(Encoding.UTF8.GetBytes(RowJson.TextOf(row) + "\n"));
@@ -39,7 +41,8 @@ internal sealed class TablePart(TableName only, Target target)
         }
         foreach (var (_, row) in RowFile.Read(export))
         {
-            Saved.Add(EntryOf(row, s_saved));
+            var entry = EntryOf(row, s_saved);
+            Saved.Add(expired.Contains((row.Table, row.Key)) ? Entry.Skipped(entry.Name, Verdict.Expired) : entry);
         }
     }
 
@@ -60,7 +63,8 @@ internal sealed class TablePart(TableName only, Target target)
                 present.Add(EntryOf(found[(row.Table, row.Key)], s_other));
             }
         }
-        foreach (var rows in RowImport.RequestsOf(Saved.Read().Select(RowOf), static row => row))
+        var saved = Saved.Read().Where(static entry => entry.Skip is null).Select(RowOf);
+        foreach (var rows in RowImport.RequestsOf(saved, static row => row))
         {
             var results = await EditAsync(client, new(EditKind.Import, rows, IsDryRun: true)).ConfigureAwait(false);
             foreach (var (row, result) in rows.Zip(results))
