@@ -10,6 +10,7 @@ using Synod.Api.S3.Signatures;
 using Synod.Api.S3.Transfers;
 using Synod.Blobs;
 using Synod.Hosting;
+using Synod.Hosting.Cluster;
 using Synod.Hosting.Http;
 using Synod.Hosting.Serving;
 
@@ -18,6 +19,9 @@ namespace Synod.Api.S3;
 /// <summary>Serves S3 clients. The bucket is the start of the host name, or the first segment of the path.</summary>
 internal sealed class S3Api : IDedicatedHttpApi
 {
+    /// <summary>Has the <see cref="ClusterMark"/> in each answer for the path <c>/</c>, also in a refusal.</summary>
+    public const string ClusterHeader = "x-synod-cluster-identity";
+
     /// <summary>The memory of a listing or a deletion of many keys: 64 records of the largest size.</summary>
     private const int BatchBytes = 64 << 20;
 
@@ -110,6 +114,10 @@ internal sealed class S3Api : IDedicatedHttpApi
     private async Task ServeAsync(HttpContext http, Func<S3Call, Task>? operation)
     {
         http.Response.Headers["x-amz-request-id"] = http.TraceIdentifier;
+        if (http.Request.Path.Value == "/")
+        {
+            http.Response.Headers[ClusterHeader] = ClusterMark.TextOf(_node.Node.Node.Membership.List);
+        }
         if (http.Request is { Headers.Expect.Count: > 0, ContentLength: 0 })
         {
             CloseAfterAnswer(http);

@@ -23,9 +23,10 @@ internal sealed record EndpointIdentity(ClusterMark? Cluster, ulong Member)
 }
 
 /// <summary>Keeps a command that uses the client port within <see cref="OneCluster"/>.</summary>
-internal sealed class EndpointCheck(IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials)
+internal sealed class EndpointCheck(
+    IReadOnlyList<Uri> endpoints, TimeSpan timeout, ClientCredentials credentials, OneCluster? cluster = null)
 {
-    private readonly OneCluster _cluster = new();
+    private readonly OneCluster _cluster = cluster ?? new();
 
     /// <summary>Call it before the first request.</summary>
     /// <exception cref="UserErrorException">The endpoints belong to different clusters.</exception>
@@ -37,7 +38,7 @@ internal sealed class EndpointCheck(IReadOnlyList<Uri> endpoints, TimeSpan timeo
     /// <exception cref="EtcdException">It does not answer.</exception>
     public async Task AdmitAsync(Uri endpoint, CancellationToken cancellation)
     {
-        if (endpoints.Count > 1)
+        if (endpoints.Count > 1 || _cluster.IsShared)
         {
             Require(endpoint, await AskAsync(endpoint, cancellation).ConfigureAwait(false));
         }

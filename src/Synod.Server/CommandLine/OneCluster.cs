@@ -15,6 +15,9 @@ internal sealed class OneCluster
 
     public bool IsKnown => _known is not null;
 
+    /// <summary>Whether several lists of endpoints share it. Then even a list with one endpoint is asked.</summary>
+    public bool IsShared { get; init; }
+
     public static UserErrorException OtherProgramAt(string endpoint) => new(
         $"the server at {endpoint} is not Synod. Name the addresses of Synod with --endpoints",
         SynodCommandLine.ExitCodeFailure);
@@ -31,7 +34,7 @@ internal sealed class OneCluster
             var (first, known) = _known!.Value;
             throw new UserErrorException(
                 $"{first} has answered for the cluster {known}, but {endpoint} belongs to the cluster {cluster}. "
-                + "Check --endpoints. A cluster that was wiped, restored or recovered counts as another one",
+                + "Check the endpoints. A cluster that was wiped, restored or recovered counts as another one",
                 SynodCommandLine.ExitCodeFailure);
         }
         if (cluster is not null && _known is null or { Cluster.Origin: 0 })
@@ -44,7 +47,7 @@ internal sealed class OneCluster
     /// <exception cref="UserErrorException">They name different clusters.</exception>
     public async Task CompareAsync<T>(IReadOnlyList<T> endpoints, Func<T, string> name, Func<T, Task<ClusterMark?>> ask)
     {
-        if (endpoints.Count < 2)
+        if (endpoints.Count < 2 && !IsShared)
         {
             return;
         }

@@ -85,13 +85,19 @@ internal sealed class UndoCommand
         UndoRun? run = null;
         try
         {
-            parts.AddRange(_parts.Read(parsed, credentials, isRevision: backup is null, cancellation));
+            var clientPort = _parts.ClientPortOf(parsed, credentials, cancellation);
+            parts.AddRange(_parts.Read(parsed, clientPort, isRevision: backup is null));
             using var file = backup is null
                 ? null
                 : await ImportInput.OpenAsync(backup, cancellation).ConfigureAwait(false);
             var source = file is null
                 ? await parts.OfType<KeyPart>().Single().ReadAsync(revision).ConfigureAwait(false)
                 : ReadBackup(file, parts, streams.Error, cancellation);
+            if (_parts.HasEndpoints(parsed))
+            {
+                // Even if no part needs that port. The other addresses can come from the profile of another cluster.
+                await clientPort.NewCheck().CompareAsync(cancellation).ConfigureAwait(false);
+            }
             var report = new UndoReport(streams.Output, source, parsed.GetValue(_json));
             report.Say($"The source is the {source}.");
             run = new UndoRun(

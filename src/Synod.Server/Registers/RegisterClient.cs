@@ -36,13 +36,14 @@ internal sealed class RegisterClient : IAsyncDisposable
     /// <param name="endpoints">Addresses as <c>host:port</c> or <c>unix:///path</c>, comma-separated.</param>
     /// <param name="timeout">The time for the connection, and for each answer.</param>
     /// <param name="credentials">The certificates and the login.</param>
+    /// <param name="cluster">The cluster that other endpoints of the command have named.</param>
     /// <exception cref="UserErrorException">An address is invalid or leads elsewhere, or none answers.</exception>
     public static async Task<RegisterClient> ConnectAsync(
-        string endpoints, TimeSpan timeout, ClientCredentials credentials)
+        string endpoints, TimeSpan timeout, ClientCredentials credentials, OneCluster? cluster = null)
     {
         var tried = UrlSecrets.MaskEndpoints(endpoints)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var cluster = new OneCluster();
+        cluster ??= new OneCluster();
         await cluster.CompareAsync(tried, static each => each, async each =>
         {
             await using var asked = await TryConnectAsync(each, timeout, timeout, credentials).ConfigureAwait(false);

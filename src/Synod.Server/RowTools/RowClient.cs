@@ -16,13 +16,14 @@ namespace Synod.Server.RowTools;
 /// Asks the first instance of an application that can serve, and then stays with it. During a deployment, another one
 /// could read the same lines with other types.
 /// </summary>
-internal sealed class RowClient(IReadOnlyList<Uri> endpoints, ClientCredentials credentials, TimeSpan timeout)
+internal sealed class RowClient(
+    IReadOnlyList<Uri> endpoints, ClientCredentials credentials, TimeSpan timeout, OneCluster? cluster = null)
     : IDisposable
 {
     private readonly EtcdClient[] _clients =
         [.. endpoints.Select(endpoint => new EtcdClient([endpoint], timeout, credentials: credentials))];
 
-    private readonly EndpointCheck _check = new(endpoints, timeout, credentials);
+    private readonly EndpointCheck _check = new(endpoints, timeout, credentials, cluster);
     private EtcdClient? _chosen;
 
     /// <summary>The approximate size of the export that is being read.</summary>

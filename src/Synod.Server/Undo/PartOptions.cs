@@ -52,17 +52,23 @@ internal sealed class PartOptions
         };
     }
 
-    public IEnumerable<Part> Read(
-        ParseResult parsed, CredentialOptions credentials, bool isRevision, CancellationToken cancellation)
+    public Target ClientPortOf(ParseResult parsed, CredentialOptions credentials, CancellationToken cancellation) =>
+        new(() => JoinUrls(parsed.GetRequiredValue(_endpoints)), credentials.Read(parsed),
+            TimeSpan.FromSeconds(parsed.GetValue(_timeout)), cancellation);
+
+    /// <summary>Whether the command line has <c>--endpoints</c>.</summary>
+    public bool HasEndpoints(ParseResult parsed) => parsed.GetResult(_endpoints) is { Implicit: false };
+
+    public IEnumerable<Part> Read(ParseResult parsed, Target clientPort, bool isRevision)
     {
-        var (login, now) = (credentials.Read(parsed), DateTimeOffset.UtcNow);
+        var now = DateTimeOffset.UtcNow;
         var only = isRevision ? "etcd" : parsed.GetValue(_only);
         if ((parsed.GetValue(_prefix) ?? parsed.GetValue(_exact)) is { } text)
         {
             var keys = new KeySelection(text, IsPrefix: parsed.GetValue(_prefix) is not null);
             if (only != "redis")
             {
-                yield return new KeyPart(keys, ClientPort());
+                yield return new KeyPart(keys, clientPort);
             }
             if (only != "etcd")
             {
@@ -73,7 +79,7 @@ internal sealed class PartOptions
         {
             var port = PortOf(_s3Endpoints);
             yield return new BucketPart(
-                bucket, port, new S3Client(port, ClientPort(), parsed.InvocationConfiguration.Error), now);
+                bucket, port, new S3Client(port, clientPort, parsed.InvocationConfiguration.Error), now);
         }
         if (parsed.GetValue(_tree) is { } path)
         {
@@ -81,15 +87,11 @@ internal sealed class PartOptions
         }
         if (parsed.GetValue(_rows) is { } table)
         {
-            yield return new TablePart(TableName.ParseSelection(table), ClientPort(), now);
+            yield return new TablePart(TableName.ParseSelection(table), clientPort, now);
         }
 
-        Target ClientPort() => TargetOf(() => JoinUrls(parsed.GetRequiredValue(_endpoints)));
-
-        Target PortOf(Option<string> option) => TargetOf(() => UrlSecrets.MaskEndpoints(AddressesOf(parsed, option)));
-
-        Target TargetOf(Func<string> find) =>
-            new(find, login, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), cancellation);
+        Target PortOf(Option<string> option) =>
+            clientPort.Beside(() => UrlSecrets.MaskEndpoints(AddressesOf(parsed, option)));
     }
 
     /// <summary>There is no default, because it could lead to another cluster, or to another product.</summary>

@@ -26,7 +26,23 @@ internal sealed class Target(
     /// <summary>The addresses, with the one to use first.</summary>
     public string[] Addresses => [.. All[_first..], .. All[.._first]];
 
-    public IReadOnlyList<Uri> Urls => EtcdEndpoints.Parse(string.Join(',', Addresses));
+    public IReadOnlyList<Uri> Urls
+    {
+        get
+        {
+            try
+            {
+                return EtcdEndpoints.Parse(string.Join(',', Addresses));
+            }
+            catch (FormatException e)
+            {
+                throw new UserErrorException([e.Message]);
+            }
+        }
+    }
+
+    /// <summary>Each address must agree with it before its first request.</summary>
+    public OneCluster Cluster { get; private init; } = new() { IsShared = true };
 
     public ClientCredentials Credentials => credentials;
 
@@ -41,6 +57,13 @@ internal sealed class Target(
             : throw new UserErrorException(["a list of endpoints has no address"]);
 
     public static UserErrorException Unavailable(string reason) => new(reason, ExitCode.Failed) { IsTemporary = true };
+
+    /// <summary>Another port of the same cluster.</summary>
+    public Target Beside(Func<string> findOther) =>
+        new(findOther, credentials, timeout, cancellation) { Cluster = Cluster };
+
+    /// <summary>For the addresses of the client port.</summary>
+    public EndpointCheck NewCheck() => new(Urls, timeout, credentials, Cluster);
 
     /// <summary>Repeats a read after a temporary failure, each time with the next address first.</summary>
     public Task<T> ReadAsync<T>(Func<Task<T>> attempt) => RepeatAsync(attempt, Math.Max(ReadAttempts, All.Length));

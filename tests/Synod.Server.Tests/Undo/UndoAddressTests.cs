@@ -19,7 +19,7 @@ public sealed class UndoAddressTests : CommandTest
         var parsed = command.Parse(["--prefix=a", "--bucket=b", "--zookeeper=/c", "--profile", PathOf("prod")]);
 
         List<string> addresses = [];
-        foreach (var part in options.Read(parsed, credentials, isRevision: false, Deadline))
+        foreach (var part in options.Read(parsed, options.ClientPortOf(parsed, credentials, Deadline), false))
         {
             addresses.AddRange(part.Target.Addresses);
             await part.DisposeAsync();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Synod.Api.ZooKeeper.Connections;
+using Synod.Hosting.Cluster;
 using Synod.Hosting.Metrics;
 using Synod.Hosting.Product;
 using Synod.Hosting.Serving;
@@ -34,7 +35,8 @@ internal static class FourLetterWords
         {
             "ruok" => "imok",
             "isro" => api.IsServing ? "rw" : "null",
-            "envi" => $"Environment:\nzookeeper.version={Version}\n",
+            "envi" => $"Environment:\nzookeeper.version={Version}\n"
+                + $"{ClusterMark.FieldName}={ClusterMark.TextOf(api.Node.Node.Node.Membership.List)}\n",
             "srvr" or "stat" or "mntr" or "conf" or "wchs" =>
                 await RefusalAsync(word, api, connection.User, showsSessions: false).ConfigureAwait(false),
             "cons" or "dump" or "wchc" or "wchp" =>

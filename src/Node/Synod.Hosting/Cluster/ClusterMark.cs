@@ -8,7 +8,7 @@ namespace Synod.Hosting.Cluster;
 /// <param name="Origin">Differs with each founding, restore and recovery; 0 if the server does not tell it.</param>
 internal sealed record ClusterMark(ulong Id, ulong Origin)
 {
-    /// <summary>The name of the field in the answers to Redis and ZEO clients.</summary>
+    /// <summary>The name of the field in the answers to Redis, ZEO and ZooKeeper clients.</summary>
     public const string FieldName = "cluster_identity";
 
     /// <summary>Empty while the node belongs to no cluster.</summary>

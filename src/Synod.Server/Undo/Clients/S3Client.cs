@@ -2,9 +2,11 @@ using System.Globalization;
 using System.Net;
 using System.Xml;
 using System.Xml.Linq;
+using Synod.Api.S3;
 using Synod.Api.S3.Protocol;
 using Synod.Api.S3.Signatures;
 using Synod.Client.Etcd;
+using Synod.Hosting.Cluster;
 using Synod.Primitives.Network;
 using Synod.Server.Actions;
 using Synod.Server.CommandLine;
@@ -28,7 +30,7 @@ internal sealed record S3Request(HttpMethod Method, string Path)
     public long Bytes { get; init; }
 }
 
-internal sealed record S3Answer(HttpStatusCode Status, string Body, string? ETag)
+internal sealed record S3Answer(HttpStatusCode Status, string Body, string? ETag, ClusterMark? Cluster)
 {
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 
@@ -78,11 +80,15 @@ internal sealed class S3Client(Target target, Target clientPort, TextWriter erro
 
     private (string Id, string Secret)? _key;
 
+    /// <summary>The last address that has shown its cluster.</summary>
+    private Uri? _admitted;
+
+    private Uri Address => target.Credentials.AddressOf(target.Urls[0]);
+
     /// <summary>Only a user may list the buckets, so that request shows whether a login is needed.</summary>
     public async Task LogInAsync()
     {
-        if (_key is null && (await SendAsync(new(HttpMethod.Get, "")).ConfigureAwait(false)).Status
-            == HttpStatusCode.Forbidden)
+        if (_key is null && (await AdmitAsync(Address).ConfigureAwait(false)).Status == HttpStatusCode.Forbidden)
         {
             var lines = await AdministerAsync("create", ("label", "synod undo"), target.Cancellation)
                 .ConfigureAwait(false);
@@ -96,27 +102,12 @@ internal sealed class S3Client(Target target, Target clientPort, TextWriter erro
     /// <exception cref="UserErrorException">The member does not answer, or cannot serve.</exception>
     public async Task<S3Answer> SendAsync(S3Request request)
     {
-        var address = target.Credentials.AddressOf(target.Urls[0]);
-        using var message = MessageOf(request, address);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(target.Cancellation);
-        limit.CancelAfter(target.Timeout + TimeSpan.FromSeconds(request.Bytes / BytesPerSecondMin));
-        try
+        var address = Address;
+        if (address != _admitted)
         {
-            using var response = await _http.SendAsync(message, limit.Token).ConfigureAwait(false);
-            var body = await response.Content.ReadAsStringAsync(limit.Token).ConfigureAwait(false);
-            var answer = new S3Answer(response.StatusCode, body, response.Headers.ETag?.Tag);
-            return answer.Status < HttpStatusCode.InternalServerError ? answer : throw new UserErrorException(
-                $"S3 at {address.Authority}: {answer.Message}", ExitCode.Failed)
-            {
-                IsTemporary = answer.Status != HttpStatusCode.InsufficientStorage,
-            };
+            await AdmitAsync(address).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
-        {
-            target.Cancellation.ThrowIfCancellationRequested();
-            var reason = e is HttpRequestException ? e.GetBaseException().Message : "no answer";
-            throw Target.Unavailable($"S3 at {address.Authority}: {reason}");
-        }
+        return await SendToAsync(address, request).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -136,10 +127,45 @@ internal sealed class S3Client(Target target, Target clientPort, TextWriter erro
         }
     }
 
+    /// <summary>Returns the list of the buckets, or its refusal. A member of 0.5.0 does not name its cluster.</summary>
+    private async Task<S3Answer> AdmitAsync(Uri address)
+    {
+        var answer = await SendToAsync(address, new(HttpMethod.Get, "")).ConfigureAwait(false);
+        target.Cluster.Require(address.Authority, answer.Cluster);
+        _admitted = address;
+        return answer;
+    }
+
+    private async Task<S3Answer> SendToAsync(Uri address, S3Request request)
+    {
+        using var message = MessageOf(request, address);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(target.Cancellation);
+        limit.CancelAfter(target.Timeout + TimeSpan.FromSeconds(request.Bytes / BytesPerSecondMin));
+        try
+        {
+            using var response = await _http.SendAsync(message, limit.Token).ConfigureAwait(false);
+            var body = await response.Content.ReadAsStringAsync(limit.Token).ConfigureAwait(false);
+            var cluster = response.Headers.TryGetValues(S3Api.ClusterHeader, out var marks) ? marks.First() : null;
+            var answer = new S3Answer(
+                response.StatusCode, body, response.Headers.ETag?.Tag, ClusterMark.Parse(cluster));
+            return answer.Status < HttpStatusCode.InternalServerError ? answer : throw new UserErrorException(
+                $"S3 at {address.Authority}: {answer.Message}", ExitCode.Failed)
+            {
+                IsTemporary = answer.Status != HttpStatusCode.InsufficientStorage,
+            };
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+        {
+            target.Cancellation.ThrowIfCancellationRequested();
+            var reason = e is HttpRequestException ? e.GetBaseException().Message : "no answer";
+            throw Target.Unavailable($"S3 at {address.Authority}: {reason}");
+        }
+    }
+
     private async Task<string> AdministerAsync(string verb, (string, string?) parameter, CancellationToken cancellation)
     {
         using var client = new EtcdClient(clientPort.Urls, clientPort.Timeout, credentials: clientPort.Credentials);
-        var check = new EndpointCheck(clientPort.Urls, clientPort.Timeout, clientPort.Credentials);
+        var check = clientPort.NewCheck();
         return await new ClusterCalls(client, clientPort.Timeout, clientPort.Credentials, check, cancellation)
             .AdministerS3Async($"access-keys/{verb}", parameter).ConfigureAwait(false);
     }

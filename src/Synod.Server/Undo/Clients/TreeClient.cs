@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Synod.Contracts.Messages;
+using Synod.Hosting.Cluster;
 using Synod.Primitives.Network;
 using Synod.Server.CommandLine;
 using Synod.ZooKeeper.Protocol;
@@ -42,6 +43,7 @@ internal sealed class TreeClient(Target target, byte[] subtree) : IAsyncDisposab
 
     /// <summary>The names of very many children are the longest reply.</summary>
     private const int ReplyBytesMax = 256 << 20;
+    private const int EnvironmentBytesMax = 4096;
 
     private Stream? _stream;
     private int _xid;
@@ -84,7 +86,25 @@ internal sealed class TreeClient(Target target, byte[] subtree) : IAsyncDisposab
 
     public ValueTask DisposeAsync() => CloseAsync();
 
-    private async Task ConnectAsync(string address, CancellationToken cancellation)
+    /// <summary>The word <c>envi</c> needs no login. A member of 0.5.0 does not name its cluster in it.</summary>
+    private async Task AdmitAsync(string address, CancellationToken cancellation)
+    {
+        await OpenAsync(address, cancellation).ConfigureAwait(false);
+        await _stream!.WriteAsync("envi"u8.ToArray(), cancellation).ConfigureAwait(false);
+        var answer = new byte[EnvironmentBytesMax];
+        var length = await _stream.ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, cancellation)
+            .ConfigureAwait(false);
+        await CloseAsync().ConfigureAwait(false);
+        var fields = Encoding.UTF8.GetString(answer, 0, length).Split('\n').Select(static line => line.Split('='))
+            .ToLookup(static field => field[0], static field => field[^1]);
+        if (!fields["zookeeper.version"].Any(static version => version.Contains("-synod-", StringComparison.Ordinal)))
+        {
+            throw new IOException("this is not Synod's port for ZooKeeper clients, or it needs TLS");
+        }
+        target.Cluster.Require(address, ClusterMark.Parse(fields[ClusterMark.FieldName].FirstOrDefault()));
+    }
+
+    private async Task OpenAsync(string address, CancellationToken cancellation)
     {
         var endpoint = EndpointText.Parse(address, "zookeeper", PortDefault);
         var socket = await Connector.ConnectAsync(endpoint, cancellation).ConfigureAwait(false);
@@ -96,6 +116,12 @@ internal sealed class TreeClient(Target target, byte[] subtree) : IAsyncDisposab
             await secured.AuthenticateAsClientAsync(
                 target.Credentials.TlsOptions((endpoint as DnsEndPoint)?.Host), cancellation).ConfigureAwait(false);
         }
+    }
+
+    private async Task ConnectAsync(string address, CancellationToken cancellation)
+    {
+        await AdmitAsync(address, cancellation).ConfigureAwait(false);
+        await OpenAsync(address, cancellation).ConfigureAwait(false);
         var hello = new ByteWriter();
         hello.Int(0); // The length.
         hello.Int(0); // The version of the protocol.
@@ -104,7 +130,7 @@ internal sealed class TreeClient(Target target, byte[] subtree) : IAsyncDisposab
         hello.Long(0); // A new session.
         hello.Buffer(new byte[Frames.PasswordBytes]);
         hello.PatchInt(0, hello.Length - Frames.LengthBytes);
-        await _stream.WriteAsync(hello.Memory, cancellation).ConfigureAwait(false);
+        await _stream!.WriteAsync(hello.Memory, cancellation).ConfigureAwait(false);
         await ReadFrameAsync(cancellation).ConfigureAwait(false);
         if (target.Credentials.User.Length > 0)
         {

@@ -133,7 +133,7 @@ internal sealed class KeyPart(KeySelection keys, Target target) : Part("etcd", $
     {
         if (_client is null)
         {
-            var check = new EndpointCheck(Target.Urls, Target.Timeout, Target.Credentials);
+            var check = Target.NewCheck();
             await check.CompareAsync(Target.Cancellation).ConfigureAwait(false);
             _client = new EtcdClient(Target.Urls, Target.Timeout, credentials: Target.Credentials)
             {

@@ -159,7 +159,8 @@ internal sealed class RedisPart(KeySelection keys, Target target, DateTimeOffset
     private async Task<T> UseAsync<T>(Func<RegisterClient, Task<T>> use)
     {
         _client ??= await RegisterClient
-            .ConnectAsync(string.Join(',', Target.Addresses), Target.Timeout, Target.Credentials).ConfigureAwait(false);
+            .ConnectAsync(string.Join(',', Target.Addresses), Target.Timeout, Target.Credentials, Target.Cluster)
+            .ConfigureAwait(false);
         try
         {
             return await use(_client).ConfigureAwait(false);

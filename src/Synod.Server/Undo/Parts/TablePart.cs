@@ -133,7 +133,7 @@ internal sealed class TablePart(TableName only, Target target, DateTimeOffset no
 
     private async Task<T> UseAsync<T>(Func<RowClient, Task<T>> use)
     {
-        _client ??= new RowClient(Target.Urls, Target.Credentials, Target.Timeout);
+        _client ??= new RowClient(Target.Urls, Target.Credentials, Target.Timeout, Target.Cluster);
         try
         {
             return await use(_client).ConfigureAwait(false);
