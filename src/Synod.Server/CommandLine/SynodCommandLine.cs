@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Synod.Hosting.Backup;
 using Synod.Server.Commands;
@@ -32,8 +33,6 @@ internal static class SynodCommandLine
         Every etcd v3 client works unchanged:
           ETCDCTL_API=3 etcdctl --endpoints http://127.0.0.1:2379 put greeting hello
         """;
-
-    private static readonly TimeSpan ClientEndTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Parses the arguments and runs the command.</summary>
     /// <returns>The exit code.</returns>
@@ -74,19 +73,21 @@ internal static class SynodCommandLine
     {
         try
         {
-            return await parsed.InvokeAsync(new InvocationConfiguration
+            var streams = new InvocationConfiguration
             {
                 EnableDefaultExceptionHandler = false,
-                // The library cancels a command at SIGTERM or Ctrl-C and ends the process after this time. Nodes handle
-                // signals themselves, as "synod lock" does. "synod learn" waits for a key and must end at once.
-                ProcessTerminationTimeout =
-                    parsed.CommandResult.Command.Name is ServeCommand.Name or DevCommand.Name or LearnCommand.Name
-                        or LockCommand.Name
-                        ? null
-                        : ClientEndTimeout,
+                ProcessTerminationTimeout = null,
                 Output = output,
                 Error = error,
-            }).ConfigureAwait(false);
+            };
+            // Nodes handle signals themselves, as "synod lock" does. "synod learn" waits for a key and must end at once.
+            var isCancellable = parsed.Action is AsynchronousCommandLineAction
+                && parsed.CommandResult.Command.Name
+                    is not (ServeCommand.Name or DevCommand.Name or LearnCommand.Name or LockCommand.Name);
+            var running = isCancellable
+                ? CancelSignals.RunAsync(cancellation => parsed.InvokeAsync(streams, cancellation))
+                : parsed.InvokeAsync(streams);
+            return await running.ConfigureAwait(false);
         }
         catch (UserErrorException e)
         {

@@ -62,7 +62,7 @@ internal static class AccessKeyCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var (login, text) = (credentials.Read(parsed), UrlSecrets.MaskEndpoints(parsed.GetRequiredValue(Endpoint)));
-            if (UsesClientPort(parsed, endpoints, login))
+            if (UsesClientPort(parsed, endpoints))
             {
                 var output = parsed.InvocationConfiguration.Output;
                 var actions = new ClientActions(
@@ -93,18 +93,17 @@ internal static class AccessKeyCommand
         return command;
     }
 
-    /// <summary>An address for S3 that is given counts first. So does the default one for a password.</summary>
-    private static bool UsesClientPort(ParseResult parsed, Option endpoints, ClientCredentials login)
+    /// <summary>An address for S3 that is given counts first. The default one counts only if none is given.</summary>
+    private static bool UsesClientPort(ParseResult parsed, Option endpoints)
     {
         if (parsed.GetResult(Endpoint) is { Implicit: false })
         {
             return false;
         }
-        var hasOnlyCertificate = login is { HasCertificate: true, User: "" }
-            && Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable);
+        var hasVariable = Profile.IsOverridden(parsed.CommandResult, ClientCommands.EndpointsVariable);
         return parsed.GetResult(endpoints) is { Implicit: false }
             || (!Profile.IsOverridden(parsed.CommandResult, EndpointVariable)
-                && (hasOnlyCertificate || Profile.Of(parsed.CommandResult) is not null));
+                && (hasVariable || Profile.Of(parsed.CommandResult) is not null));
     }
 
     private static async Task<string> SendAsync(
