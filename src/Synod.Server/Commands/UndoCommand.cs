@@ -21,6 +21,7 @@ internal sealed class UndoCommand
 
         It shows its plan, and asks before it writes. Without further flags, it only brings back what is missing.
         Locks, keys with a lease, ephemeral nodes and expired data never return. After an interruption, repeat it.
+        A Redis key with a time to live returns, even if a library uses it as a lock. A present one is never changed.
         The exit code is 1 if a planned change was not made, and 3 if the undo has stopped while it was writing.
         """;
 
@@ -100,6 +101,10 @@ internal sealed class UndoCommand
             }
             var report = new UndoReport(streams.Output, source, parsed.GetValue(_json));
             report.Say($"The source is the {source}.");
+            if (_parts.OpenPrefixOf(parsed) is { } prefix)
+            {
+                report.Say($"The prefix does not end with / or :, so it also covers keys such as {prefix}2/a.");
+            }
             run = new UndoRun(
                 new UndoRules(parsed.GetValue(_replace), parsed.GetValue(_delete)), report, streams.Error,
                 writes => ConfirmAsync(parsed, writes, cancellation));

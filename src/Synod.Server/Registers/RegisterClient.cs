@@ -70,8 +70,8 @@ internal sealed class RegisterClient : IAsyncDisposable
         }
         throw new UserErrorException(
             $"no node answers at {string.Join(", ", tried)}. Name other addresses with --endpoints or "
-            + "SYNOD_REDIS_ENDPOINTS. Registers are served with --listen-redis-urls; synod dev sets it. With TLS or "
-            + "users, check --cacert, --cert, --key and --user",
+            + "SYNOD_REDIS_ENDPOINTS; synod undo has --redis-endpoints. Registers are served with --listen-redis-urls; "
+            + "synod dev sets it. With TLS or users, check --cacert, --cert, --key and --user",
             SynodCommandLine.ExitCodeFailure)
         {
             IsTemporary = true,

@@ -56,6 +56,10 @@ internal sealed class PartOptions
         new(() => JoinUrls(parsed.GetRequiredValue(_endpoints)), credentials.Read(parsed),
             TimeSpan.FromSeconds(parsed.GetValue(_timeout)), cancellation);
 
+    /// <summary>The prefix if it can also match the keys of a neighbour; otherwise null.</summary>
+    public string? OpenPrefixOf(ParseResult parsed) =>
+        parsed.GetValue(_prefix) is [.., not ('/' or ':')] prefix ? prefix : null;
+
     /// <summary>Whether the command line has <c>--endpoints</c>.</summary>
     public bool HasEndpoints(ParseResult parsed) => parsed.GetResult(_endpoints) is { Implicit: false };
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Threading.Channels;
 
 namespace Synod.Api.Console.Tests;
@@ -123,5 +124,5 @@ public sealed class HistoryTests(Site site) : BrowserTest(site)
         await SeeValueAsync("second");
     }
 
-    private Task DeleteAsync(string key) => CallAsync("kv/deleterange", new { key = Bytes(key) });
+    private Task<JsonNode> DeleteAsync(string key) => CallAsync("kv/deleterange", new { key = Bytes(key) });
 }

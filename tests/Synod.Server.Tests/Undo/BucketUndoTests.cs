@@ -83,7 +83,7 @@ public sealed class BucketUndoTests : UndoTest
         Assert.Contains("Enabled", await SendAsync("GET", "app?versioning"), StringComparison.Ordinal);
     }
 
-    private Task DeleteAsync(params string[] keys) =>
+    private Task<string[]> DeleteAsync(params string[] keys) =>
         Task.WhenAll(keys.Select(key => SendAsync("DELETE", $"app/{key}")));
 
     private async Task PutAsync(params string[] pairs)

@@ -34,6 +34,16 @@ public sealed class KeyUndoTests : UndoTest
     }
 
     [Fact]
+    public async Task The_plan_says_that_a_prefix_without_a_slash_covers_its_neighbours()
+    {
+        await PutAsync("app/a=1");
+        await BackUpAsync();
+
+        Assert.Contains("app2/a", await RunUndoAsync("--prefix app --dry-run"), StringComparison.Ordinal);
+        Assert.DoesNotContain("also covers", await RunUndoAsync("--prefix app/ --dry-run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_change_after_the_plan_stays_and_the_rest_of_its_transaction_is_made()
     {
         await PutAsync("app/a=1", "app/b=1", "app/c=1", "app/d=1", "app/e=1");
