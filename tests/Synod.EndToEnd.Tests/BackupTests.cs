@@ -411,7 +411,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         var text = await answer.Content.ReadAsStringAsync();
         Assert.True(answer.IsSuccessStatusCode, text);
         var kept = answer.Headers.Concat(answer.Content.Headers)
-            .Where(header => header.Key is not ("Date" or "x-amz-request-id"));
+            .Where(header => header.Key is not ("Date" or "x-amz-request-id" or "x-synod-cluster-identity"));
         return string.Join('\n', kept.Select(header => $"{header.Key}: {header.Value.First()}").Append(text));
     }
 

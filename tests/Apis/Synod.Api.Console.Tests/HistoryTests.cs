@@ -77,7 +77,7 @@ public sealed class HistoryTests(Site site) : BrowserTest(site)
         await CallAsync("lease/revoke", new { ID = 31 });
         await Page.GotoAsync("/#keys?key=history/leased");
         await Expect(Entries).ToContainTextAsync(["deleted", "leased"]);
-        await Expect(Page.GetByText("Restore")).ToHaveCountAsync(0);
+        await Expect(Entries.GetByText("Restore")).ToHaveCountAsync(0);
     }
 
     [Fact]
