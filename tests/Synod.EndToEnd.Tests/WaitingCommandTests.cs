@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Synod.EndToEnd.Tests;
 
-/// <summary>Commands that wait in vain.</summary>
+/// <summary>Commands whose input or server is unavailable.</summary>
 public sealed class WaitingCommandTests
 {
     [Fact]

@@ -105,7 +105,7 @@ internal sealed class Cluster(string name, int nodes, int firstPort, string fold
                     var log = File.ReadLines($"{folder}/{Math.Max(ended, 0)}.log").TakeLast(LogLinesShown);
                     throw new BenchmarkException($"{Name} does not start: {problem.Message}\n{string.Join('\n', log)}");
                 }
-                Thread.Sleep(100);
+                Thread.Sleep(100); // A server gives no signal when its port opens.
             }
         }
     }
@@ -128,7 +128,7 @@ internal sealed class Cluster(string name, int nodes, int firstPort, string fold
         for (var check = 0; check < QuietChecksMax; check++)
         {
             var before = ServerMicroseconds();
-            Thread.Sleep(QuietTime);
+            Thread.Sleep(QuietTime); // The processor time is measured over this period.
             if (ServerMicroseconds() - before <= QuietMicroseconds)
             {
                 return;

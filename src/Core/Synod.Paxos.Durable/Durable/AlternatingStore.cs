@@ -119,7 +119,8 @@ public sealed class AlternatingStore
     /// <summary>Saves, and returns when the state would survive a power failure.</summary>
     /// <param name="state">As in <see cref="BeginSave"/>.</param>
     /// <exception cref="DirectoryRefusedException">The disk failed.</exception>
-    public void Save(ReadOnlyMemory<byte> state) => Save(state, wait: static () => Thread.Sleep(1));
+    public void Save(ReadOnlyMemory<byte> state) =>
+        Save(state, wait: static () => Thread.Sleep(1)); // The disk reports a completion only when it is polled.
 
     /// <summary>Saves and waits until the save is complete.</summary>
     /// <param name="state">As in <see cref="BeginSave"/>.</param>
