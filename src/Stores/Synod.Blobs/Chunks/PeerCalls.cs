@@ -72,10 +72,14 @@ internal sealed class PeerCalls(BlobNode node)
     /// </summary>
     public bool IsDelayedByLink(NodeId peer, Instant askedAt)
     {
-        var (delay, answeredAt) = (DelayOf(peer), _answeredAt.GetValueOrDefault(peer));
-        var silence = node.Actor.Now - (answeredAt > askedAt ? answeredAt : askedAt);
-        return delay.Progress > TimeSpan.Zero && silence < node.Options.RetryAfter + delay.BeforeReplace;
+        var delay = DelayOf(peer);
+        return delay.Progress > TimeSpan.Zero
+            && SilenceOf(peer, askedAt) < node.Options.RetryAfter + delay.BeforeReplace;
     }
+
+    /// <summary>Whether a peer has answered no request at all for long, although its link would allow that.</summary>
+    public bool IsSilent(NodeId peer, Instant askedAt) =>
+        SilenceOf(peer, askedAt) >= node.Options.ResendAfter && !IsDelayedByLink(peer, askedAt);
 
     /// <summary>Sends a request to any node, including this one. Without an answer the status is Failed.</summary>
     /// <param name="to">The node.</param>
@@ -121,6 +125,9 @@ internal sealed class PeerCalls(BlobNode node)
     /// <summary>Any other request without content can read a whole chunk.</summary>
     private static int WeightOf(ChunkPacket request) =>
         request.Message == ChunkMessage.Share || request.Content.Length is > 0 and <= ShortBytesMax ? 1 : ShortPerLong;
+
+    private TimeSpan SilenceOf(NodeId peer, Instant askedAt) =>
+        node.Actor.Now - Instant.Max(_answeredAt.GetValueOrDefault(peer), askedAt);
 
     /// <summary>A fetch is probably as long as the last one. Three short ones would leave a long link idle.</summary>
     private int WeightInWindow(ChunkPacket request) =>

@@ -29,7 +29,25 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
             AskNext();
         }
         EndIfDecided();
+        if (layout.Holders.Count > layout.Copies)
+        {
+            node.Actor.Start(ReplaceSilentAsync);
+        }
         return _round;
+    }
+
+    /// <summary>Otherwise two owners that have just lost their power would delay the chunk until its timeout.</summary>
+    private async Task ReplaceSilentAsync()
+    {
+        while (await Task.WhenAny(_round.Result, node.Actor.DelayAsync(node.Options.ResendAfter)) != _round.Result
+            && !HasEnded())
+        {
+            var awaited = _keeping.Select(static holder => holder.Id).Except(_round.Stored);
+            if (awaited.Any(holder => node.Calls.IsSilent(holder, _round.BegunAt)))
+            {
+                AskNext();
+            }
+        }
     }
 
     private bool HasEnded() => _round.Result.IsCompleted || isAbandoned();
