@@ -62,7 +62,7 @@ public sealed class PartialFaultTests
     public void A_leader_whose_line_is_just_too_slow_steps_aside(int kibPerSecond)
     {
         const ulong Seed = 554205305440;
-        Run(new PartialFaultWorld(Seed, null).Combination with { KibPerSecond = kibPerSecond }, Seed);
+        Run(Combination.FaultOf(Seed) with { KibPerSecond = kibPerSecond }, Seed);
     }
 
     /// <summary>In these seeds each step ends within two seconds, but the writes would need more than ten.</summary>
@@ -81,7 +81,7 @@ public sealed class PartialFaultTests
     public void A_spare_whose_links_crawl_is_quick_enough_for_an_upload(int milliseconds)
     {
         const ulong Seed = 689364831368;
-        Run(new PartialFaultWorld(Seed, null).Combination with { DelayMilliseconds = milliseconds }, Seed);
+        Run(Combination.FaultOf(Seed) with { DelayMilliseconds = milliseconds }, Seed);
     }
 
     /// <summary>The four followers have their proofs, but their lines are too narrow to relieve the leader.</summary>
@@ -156,15 +156,25 @@ public sealed class PartialFaultTests
             RemovesVictim = true,
         });
 
+    /// <summary>Two of the three owners of a chunk have lost their power or have a disk that hangs.</summary>
+    [Theory]
+    [InlineData(702037)]
+    [InlineData(702107)]
+    public void An_upload_takes_substitutes_for_silent_owners_in_time(ulong seed) => Run(Combination.Of(seed), seed);
+
+    /// <summary>Its followers prove their reads slowly, although their disks are quick.</summary>
+    [Fact]
+    public void A_leader_whose_links_actor_crawls_is_replaced() => Run(null, seed: 701481);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
-        var drawn = new PartialFaultWorld(seed, null).Combination;
+        var drawn = Combination.FaultOf(seed);
         Run(drawn with { Place = place, Manner = Manner.Crawls, Traffic = traffic }, seed);
     }
 
     private static void Run(Combination? combination, ulong seed = 1)
     {
-        var faults = new PartialFaultWorld(seed, combination);
+        var faults = new PartialFaultWorld(seed, combination ?? Combination.FaultOf(seed));
         faults.Run();
         Assert.True(faults.World.Violations.Count == 0, string.Join('\n', faults.World.Violations));
     }

@@ -86,6 +86,10 @@ internal sealed partial class SimulatedNetwork
     /// <summary>Breaks the connection of one lane; both ends notice.</summary>
     public void Reset(int one, int other, PeerLane lane) => Break(Between(one, other, lane), "connection reset");
 
+    /// <summary>Whether a frame of a lane would arrive now.</summary>
+    public bool IsOpen(int from, int to, PeerLane lane) => !_conditions[from, to].Stops(lane)
+        && Between(from, to, lane) is var link && link.EndAt(from) is not null && link.EndAt(to) is not null;
+
     /// <summary>A number that changes with each new connection of a lane.</summary>
     public ulong ConnectionOf(int one, int other, PeerLane lane) => Between(one, other, lane).Connection;
 

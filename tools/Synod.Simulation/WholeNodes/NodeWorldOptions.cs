@@ -125,14 +125,14 @@ internal sealed class NodeWorldOptions
     /// <summary>Interprets the changes of the registers. The clients of a world need the default.</summary>
     public IChangeFunction Function { get; set; } = new SwapFunction();
 
-    /// <summary>Replaces the code of the further groups. The clients of a world need the default.</summary>
+    /// <summary>Replaces the code of the further groups, except the tree. The usual clients need the default.</summary>
     public Func<SimulatedProcess, GroupOptions>? OwnGroup { get; init; }
 
     /// <summary>The code of a store beside the keys. The tokens of the group are its slots.</summary>
     public StorePlan PlanOf(StoreName store, SimulatedProcess machine) =>
         store == StoreName.Objects ? new BlobPlan(Blobs with { Placement = machine.Host.Placement })
         : store == StoreName.Registers ? new RegisterPlan(new() { Function = Function })
-        : new GroupPlan(OwnGroup?.Invoke(machine) ?? new()
+        : new GroupPlan((store == NodeWorld.Tree ? null : OwnGroup?.Invoke(machine)) ?? new()
         {
             Number = store.Number,
             Name = store.Text,

@@ -1,7 +1,10 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Discovery;
 using Synod.Node.Logging;
 using Synod.Registers;
+using Synod.Simulation.Time;
 using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Operators;
 using Synod.Simulation.WholeNodes.Services;
 
 namespace Synod.Simulator.Catalog;
@@ -43,10 +46,12 @@ internal static class NodeWorlds
     private static SeedResult RunWholeNodes(SeedRun run)
     {
         var world = new NodeWorld(run.Seed) { TearsWrites = run.Seed % 4 == 1 };
+        var late = LateFramesOf(world, run.Seed);
         run.Follow(world.Scheduler);
         world.Run();
         return ResultOf(world, world.Plan,
         [
+            new("a frame arrives on a later connection", late.OnLaterConnections),
             new("a node finds its directory damaged or old", world.TimesLogged(nameof(NodeLog.DamageFound))),
             new("a node moves its files aside", world.TimesLogged(nameof(NodeLog.FilesMovedAside))),
             new("an empty node waits for its cluster", world.TimesLogged(nameof(NodeLog.WaitingForCluster))),
@@ -68,11 +73,14 @@ internal static class NodeWorlds
     public static SeedResult RunDiscovery(SeedRun run)
     {
         var world = new NodeWorld(run.Seed, hasPlatform: true);
+        world.Platform!.IsHasty = run.Seed % 2 == 1;
+        LateFramesOf(world, run.Seed);
         run.Follow(world.Scheduler);
         world.Run();
         return ResultOf(world, world.Plan,
         [
             new("the members change", world.TimesLogged(nameof(NodeLog.MembersChanged))),
+            new("the time to hand over a vote ends", world.TimesLogged(nameof(DiscoveryLog.VoteNotTransferred))),
             new("an instance learns of its removal", world.TimesLogged(nameof(NodeLog.NodeRemoved))),
             new("a peer's snapshot is installed", world.TimesLogged(nameof(NodeLog.SnapshotInstalled))),
         ]);
@@ -111,6 +119,17 @@ internal static class NodeWorlds
 
     public static SeedResult ResultOf(NodeWorld world, string plan, IReadOnlyList<Situation> situations) =>
         SeedResult.Of(world.Scheduler, world.Violations, situations) with { Plan = plan };
+
+    /// <summary>A third of the seeds have late frames.</summary>
+    private static LateFrames LateFramesOf(NodeWorld world, ulong seed)
+    {
+        var late = new LateFrames(world, new Chance(seed ^ 0x1A7E));
+        if (seed / 4 % 3 == 1)
+        {
+            late.Begin();
+        }
+        return late;
+    }
 
     private static int TimesDone(NodeWorld world, string mistake) => world.Plan.Split(", ").Count(mistake.Equals);
 

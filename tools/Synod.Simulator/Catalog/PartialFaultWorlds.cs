@@ -33,6 +33,9 @@ internal static class PartialFaultWorlds
             Of("all members are overloaded", drawn.Victim == Victim.All),
             Of("a cluster grows from one member", drawn.Stage == Stage.Growing),
             Of("a cluster shrinks to one member", drawn.Stage == Stage.Shrinking),
+            Of("the chunks have three copies", drawn.HasThreeCopies),
+            Of("a ZODB database meets a fault", drawn.Group == GroupCode.Zodb),
+            Of("typed state meets a fault", drawn.Group == GroupCode.TypedState),
             Of("a change of members waits for the repair", faults.HasDelayedChange),
         ]);
 

@@ -53,10 +53,28 @@ internal sealed record Combination(Victim Victim, Place Place, Manner Manner, Tr
     /// <summary>Whether a shrinking cluster removes the victim first. Otherwise only the victim remains.</summary>
     public bool RemovesVictim { get; init; }
 
+    public GroupCode Group { get; init; }
+
+    /// <summary>Whether the chunks are placed on three members, as with <c>--s3-copies 3</c>.</summary>
+    public bool HasThreeCopies { get; init; }
+
     public bool IsOfNetwork => Place is Place.AllLinks or Place.OneLink;
 
-    public static Combination Draw(Chance chance)
+    public static Combination Of(ulong seed)
     {
+        var chance = new Chance(seed ^ 0x570E);
+        var fault = FaultOf(seed);
+        return fault with
+        {
+            Group = chance.Pick(Enum.GetValues<GroupCode>()),
+            HasThreeCopies = fault.Stage == Stage.Steady && chance.OneIn(2),
+        };
+    }
+
+    /// <summary>The fault of a seed, in a cluster with the simplest stores.</summary>
+    public static Combination FaultOf(ulong seed)
+    {
+        var chance = new Chance(seed ^ 0xC0B1).Fork();
         var busy = chance.Pick(Stores);
         var faulty = chance.OneIn(4) ? chance.Pick(Stores) : busy;
         var place = chance.Pick([Place.AllLinks, .. Enum.GetValues<Place>()]);
@@ -107,6 +125,7 @@ internal sealed record Combination(Victim Victim, Place Place, Manner Manner, Tr
         [
             (Returns, nameof(Returns)), (IsMonitored, nameof(IsMonitored)), (IsHasty, nameof(IsHasty)),
             (LosesDisks, nameof(LosesDisks)), (RemovesVictim, nameof(RemovesVictim)), (TrimsLogs, nameof(TrimsLogs)),
+            (HasThreeCopies, nameof(HasThreeCopies)), (Group != GroupCode.Counter, $"{Group}"),
         ];
         return $"{Victim} of {Members}, {Place}{part}, {Manner}{pace}, {Traffic} in {Busy}, {Stage}"
             + string.Concat(flags.Where(static flag => flag.IsSet).Select(static flag => $", {flag.Name}"));

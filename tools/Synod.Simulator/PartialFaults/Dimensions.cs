@@ -68,3 +68,11 @@ internal enum Stage
     /// <summary>The cluster shrinks from three members to one.</summary>
     Shrinking,
 }
+
+/// <summary>The state machine of the further group.</summary>
+internal enum GroupCode
+{
+    Counter,
+    Zodb,
+    TypedState,
+}

@@ -18,9 +18,11 @@ internal sealed class JudgedCluster
     public JudgedCluster(ulong seed, Combination fault)
     {
         Chance = new Chance(seed ^ 0xFA17);
+        var group = GroupClient.Of(fault.Group);
         World = new NodeWorld(seed, options: new NodeWorldOptions
         {
             HasTree = true,
+            OwnGroup = group.Code,
             Function = new RedisChanges(),
             Machines = fault.Members,
             Founders = fault.Stage == Stage.Growing ? 1 : fault.Members,
@@ -37,7 +39,7 @@ internal sealed class JudgedCluster
         World.Stores.AddRange(Combination.Stores[1..]);
         Tools = new OperatorTools(World, Chance.Fork());
         Redis = new RedisPorts(World);
-        Client = new StoreClient(Redis, Chance.Fork());
+        Client = new StoreClient(Redis, group, Chance.Fork());
         if (fault.Place == Place.Files)
         {
             foreach (var machine in World.Machines)

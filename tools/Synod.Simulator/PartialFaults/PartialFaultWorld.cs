@@ -19,7 +19,7 @@ internal sealed class PartialFaultWorld
     /// <param name="combination">By default the seed draws it.</param>
     public PartialFaultWorld(ulong seed, Combination? combination = null)
     {
-        Combination = combination ?? Combination.Draw(new Chance(seed ^ 0xC0B1).Fork());
+        Combination = combination ?? Combination.Of(seed);
         _cluster = new JudgedCluster(seed, Combination);
         _traffic = new ClientTraffic(_cluster, Combination);
         Status = new StatusJudge(_cluster);
@@ -65,6 +65,10 @@ internal sealed class PartialFaultWorld
         foreach (var machine in World.Machines)
         {
             machine.Settings = new($"n{machine.Index + 1}", []) { IsExisting = true };
+            if (Combination.HasThreeCopies)
+            {
+                machine.KeepThreeCopies();
+            }
         }
         World.Routines.Start(_cluster.Redis.ServeAsync);
         await _cluster.Tools.FoundAsync();

@@ -18,12 +18,12 @@ namespace Synod.Simulator.PartialFaults;
 /// <summary>A write under a key that no other write has.</summary>
 internal sealed record Written(StoreName Store, string Key, byte[] Value)
 {
-    /// <summary>The further group has no such keys. It counts, and this is the count that it has answered.</summary>
-    public ulong Count { get; set; }
+    /// <summary>What a <see cref="GroupClient"/> needs to find the write in a group without such keys.</summary>
+    public ulong Number { get; set; }
 }
 
 /// <summary>Writes values of any length to any store, and reads the acknowledged ones back.</summary>
-internal sealed class StoreClient(RedisPorts redis, Chance chance)
+internal sealed class StoreClient(RedisPorts redis, GroupClient group, Chance chance)
 {
     public const int ShortBytes = 8;
     public const int LongBytes = 64 << 10;
@@ -32,7 +32,6 @@ internal sealed class StoreClient(RedisPorts redis, Chance chance)
     private const int AllPermissions = 31;
 
     private int _serial;
-    private ulong _count;
 
     public List<Written> Acknowledged { get; } = [];
 
@@ -71,13 +70,13 @@ internal sealed class StoreClient(RedisPorts redis, Chance chance)
         return await NodeClients.AwaitAsync(at.Process, read) is { } found && found.AsSpan().SequenceEqual(write.Value);
     }
 
-    private static bool Has(IStateMachine state, Written write)
+    private bool Has(IStateMachine state, Written write)
     {
         var key = Encoding.ASCII.GetBytes(write.Key);
         var sink = default(ClientRead.OneKey);
         return state switch
         {
-            SwapMap map => map.Values[0] >= write.Count,
+            _ when write.Store == NodeWorld.Group => group.Has(state, write),
             TreeState tree => tree.Nodes.Find(key) is not null,
             _ => ((OrderedStore)state).Range(new RangeQuery { Key = key, CountOnly = true }, ref sink).Count == 1,
         };
@@ -135,17 +134,8 @@ internal sealed class StoreClient(RedisPorts redis, Chance chance)
         {
             return await CreateNodeAsync(at, write);
         }
-        if (write.Store != NodeWorld.Group)
-        {
-            return await PlainWrites.WriteAsync(at, write.Key, write.Value);
-        }
-        if (await PlainWrites.CommandAsync(at, [.. new Swap(0, _count, _count + 1).ToBytes(), .. write.Value])
-            is not Answer answer)
-        {
-            return false;
-        }
-        write.Count = answer.Value;
-        _count = Math.Max(_count, answer.Value);
-        return true;
+        return write.Store == NodeWorld.Group
+            ? await group.WriteAsync(at, write)
+            : await PlainWrites.WriteAsync(at, write.Key, write.Value);
     }
 }

@@ -16,6 +16,8 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     private const int Steps = 4;
     private const int StaleMillisecondsMax = 4000;
 
+    private static readonly TimeSpan KillAfter = TimeSpan.FromSeconds(5);
+
     private readonly OperatorTools _tools = new(world, chance.Fork());
     private readonly Accidents _accidents = new(world, chance.Fork());
     private readonly TimeSpan _replaceAfter = TimeSpan.FromSeconds(chance.Pick([1, 1, 3, 10]));
@@ -23,6 +25,9 @@ internal sealed class Platform(NodeWorld world, Chance chance)
     private readonly List<(Instant Since, NodeUrl[] Addresses)> _published = [(default, [])];
     private readonly List<string> _done = [];
     private int _names;
+
+    /// <summary>Whether instances have little time to hand over their votes, and restart when it is over.</summary>
+    public bool IsHasty { get; set; }
 
     public string Plan => string.Join(", ", _done);
 
@@ -45,7 +50,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
             [AddThenStopAsync, StopThenAddAsync, KillThenAddAsync, ShrinkAndGrowAsync, MoveAllAsync, RestartEachAsync];
         for (var step = 0; step < Steps; step++)
         {
-            var next = chance.Pick(all);
+            var next = IsHasty && step == 0 ? RestartEachAsync : chance.Pick(all);
             _done.Add(next.Method.Name[..^"Async".Length]);
             world.Scheduler.Say($"platform: {_done[^1]}");
             _accidents.AreOn = true;
@@ -105,7 +110,7 @@ internal sealed class Platform(NodeWorld world, Chance chance)
         foreach (var old in Running.Take(3).ToList())
         {
             var (disk, settings) = (old.Disk, old.Settings);
-            await StopAsync(old);
+            await (IsHasty ? StopInTimeAsync(old) : StopAsync(old));
             await _tools.ReadyAsync(Start(disk, settings));
         }
     }
@@ -156,7 +161,9 @@ internal sealed class Platform(NodeWorld world, Chance chance)
             {
                 Find = _ => Task.FromResult<IReadOnlyList<NodeUrl>>(LookUp()),
                 Autopilot = new AutopilotOptions { ReplaceAfter = _replaceAfter, Zone = $"{chance.Below(_zones)}" },
-                VoteTransferTimeout = TimeSpan.FromHours(1),
+                VoteTransferTimeout = IsHasty
+                    ? TimeSpan.FromMilliseconds(chance.Between(1, chance.Pick([20, 200, 2000])))
+                    : TimeSpan.FromHours(1),
             },
         });
     }
@@ -185,6 +192,13 @@ internal sealed class Platform(NodeWorld world, Chance chance)
             return process?.Keys.Node.Membership.MayStop == true;
         });
         await machine.TerminateAsync();
+        Remove(machine);
+    }
+
+    /// <summary>The instance can end in the middle of a change of members, so its disk must come back.</summary>
+    private async Task StopInTimeAsync(NodeMachine machine)
+    {
+        await Task.WhenAny(machine.TerminateAsync(), world.Routines.DelayAsync(KillAfter));
         Remove(machine);
     }
 
