@@ -677,12 +677,40 @@ FAIRNESS_BUGS = [
 FIRST_FAIRNESS_BUG = len(BUGS) + 1
 BUGS += FAIRNESS_BUGS
 
+CHOICE = ENGINE + "Leaders/LeaderChoice.cs"
+SLOWNESS_BUGS = [
+    ("leader: stall does not count", "a leader whose disk hangs is as good as any voter", [
+        (CHOICE, "Rank => (!HasStalled, ", "Rank => (!HasStalled || BUG, ")]),
+    ("leader: old stall counts", "a leader is replaced for a stall that has ended", [
+        (ENGINE + "Leaders/Candidates.cs", "HasStalled = id == host.Leader ?", "HasStalled = id == host.Leader && !BUG ?")]),
+    ("leader: no wait", "a leader is replaced before its peers can report the same stall", [
+        (CHOICE, "Reason.Stall => timeout / 2 *", "Reason.Stall => BUG ? TimeSpan.Zero : timeout / 2 *")]),
+    ("leader: no back-off", "each leader of an overloaded cluster is replaced after the first wait", [
+        (ENGINE + "Leaders/Succession.cs", "if (_leaderSeen.At < _troubleUntil ||", "if ((_leaderSeen.At < _troubleUntil && !BUG) ||")]),
+    ("leader: no head start", "a voter that has just stalled campaigns as early as the others", [
+        (CHOICE, "voter.Rank.CompareTo(own.Rank) > 0)", "voter.Rank.CompareTo(own.Rank) > 0 && !BUG)")]),
+]
+FIRST_SLOWNESS_BUG = len(BUGS) + 1
+BUGS += SLOWNESS_BUGS
+
+PARTIAL_FAULT_BUGS = [
+    ("leader: reach does not count", "a leader keeps its place although writes wait for its links", [
+        (CHOICE, "if (!doWritesWait && leader.Reach.Voters < best.Reach.Voters)",
+         "if (leader.Reach.Voters < best.Reach.Voters && (!doWritesWait || BUG))")]),
+    ("leader: Sentinel stays", "a member whose Redis commands wait keeps its clients", [
+        (NODE + "Stores/Registers/Relay/ClientService.cs", "if (!context.Links.Proofs.TakeRelief())",
+         "if (!context.Links.Proofs.TakeRelief() || BUG)")]),
+]
+FIRST_PARTIAL_FAULT_BUG = len(BUGS) + 1
+BUGS += PARTIAL_FAULT_BUGS
+
 # The name of each kind of world (see kind_of), for --worlds.
 WORLDS = ("log", "registers", "zodb", "members", "catch-up", "whole-nodes", "transactions", "lives", "lives", "lives",
-          "three-copies", "redis", "locks", "tree", "real-disks", "users", "founding", "fairness")
+          "three-copies", "redis", "locks", "tree", "real-disks", "users", "founding", "fairness", "slowness",
+          "partial-faults")
 
 # The most seeds of some kinds of worlds (see kind_of). A seed of these takes seconds, and real disks have no world.
-SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0, 15: 40, 16: 40}
+SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0, 15: 40, 16: 40, 18: 80, 19: 400}
 
 # The seeds of a kind run in steps.
 STEPS_MAX = 80
@@ -693,11 +721,11 @@ def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
     6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups, 9 one with slow links and
     an absent member, 10 a cluster that places its chunks, 11 Redis, 12 locks, 13 the tree, 14 none,
-    15 users and revocations, 16 the founding, 17 fairness."""
+    15 users and revocations, 16 the founding, 17 fairness, 18 slowness, 19 partial faults."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
               FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG, FIRST_SHARE_BUG,
               FIRST_REDIS_BUG, FIRST_LOCK_BUG, FIRST_TREE_BUG, FIRST_DISK_BUG, FIRST_USER_BUG, FIRST_FOUNDING_BUG,
-              FIRST_FAIRNESS_BUG)
+              FIRST_FAIRNESS_BUG, FIRST_SLOWNESS_BUG, FIRST_PARTIAL_FAULT_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -722,6 +750,8 @@ RARE = {
     "life: age of a lease": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: age of a session": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: chunks flood a link": "An_upload_that_outlasts_every_deadline_succeeds",
+    "leader: no back-off": "A_lasting_overload_causes_three_elections_in_ten_minutes",
+    "leader: no head start": "A_member_that_has_just_stalled_leaves_the_election_to_the_others",
     "disk: renamed without a sync": "A_file_is_synced_before_its_rename_and_its_name_before_any_later_work",
     "disk: name without a sync": "A_file_is_synced_before_its_rename_and_its_name_before_any_later_work",
 }
@@ -786,6 +816,8 @@ while (Console.ReadLine() is { } line)
             15 => AccessWorlds.Users.Run(new SeedRun(numbers[0])).Violations,
             16 => AccessWorlds.Founding.Run(new SeedRun(numbers[0])).Violations,
             17 => ApiWorlds.Fairness.Run(new SeedRun(numbers[0])).Violations,
+            18 => SlownessWorlds.Slowness.Run(new SeedRun(numbers[0])).Violations,
+            19 => PartialFaultWorlds.PartialFaults.Run(new SeedRun(numbers[0])).Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";

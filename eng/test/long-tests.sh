@@ -116,7 +116,7 @@ long_bugs_stores() {
 }
 
 long_bugs_nodes() {
-  find_planted_bugs bugs-nodes whole-nodes lives three-copies users founding
+  find_planted_bugs bugs-nodes whole-nodes lives three-copies users founding slowness partial-faults
 }
 
 long_bugs_disks() {

@@ -1,3 +1,4 @@
+using Synod.Engine.Leaders;
 using Synod.Engine.Membership;
 using Synod.Engine.Snapshots;
 using Synod.Paxos;
@@ -13,16 +14,8 @@ internal interface INodeObserver
     /// <summary>Leadership changed, or an invalid message was dropped.</summary>
     void Replica(in ReplicaEvent e);
 
-    /// <summary>This node leads but cannot serve, so it has asked another member to lead.</summary>
-    /// <param name="successor">That member.</param>
-    /// <param name="why">The part that has stalled, and the remedy.</param>
-    void SteppingAside(NodeId successor, string why)
-    {
-    }
-
-    /// <summary>This node campaigns, because writes wait for the full lines of the leader.</summary>
-    /// <param name="leader">That leader.</param>
-    void TakingOver(NodeId leader)
+    /// <summary>This node is one of the two, and has begun an election because the successor is better.</summary>
+    void ReplacingLeader(NodeId leader, NodeId successor, Reason reason)
     {
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Synod.Engine;
+using Synod.Engine.Leaders;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Engine.Proofs;
@@ -227,7 +228,7 @@ internal sealed class NodeHealth
     {
         var voters = _keys.Membership.List?.Voters.Voters ?? [];
         return verdict.Stores.All(store => _stores.Find(store)?.Work.Leader is not { } leader || leader == NodeId.None
-            || new Ranking(verdict, voters, store.Number).Serves(leader));
+            || Reach.Of(leader, verdict, voters, store.Number).IsMajority);
     }
 
     private List<Weakness> OfShares(

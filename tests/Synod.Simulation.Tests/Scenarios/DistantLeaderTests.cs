@@ -5,7 +5,7 @@ namespace Synod.Simulation.Tests;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>Distance alone makes no heartbeat late, so it must not let a follower take over.</summary>
+/// <summary>The leader moves only if the writes of that follower wait, and only to a voter that reaches both.</summary>
 public sealed class DistantLeaderTests
 {
     [Theory]
@@ -13,7 +13,7 @@ public sealed class DistantLeaderTests
     [InlineData(3, 200)]
     [InlineData(3, 300)]
     [InlineData(5, 400)]
-    public void A_leader_stays_if_one_follower_cannot_hear_it(int members, int roundTrip) => Run(
+    public void A_follower_that_cannot_hear_the_leader_does_not_take_over(int members, int roundTrip) => Run(
         async cluster =>
         {
             await SpreadAsync(cluster, roundTrip);
@@ -28,7 +28,8 @@ public sealed class DistantLeaderTests
             }
             await cluster.LoadAsync(() => follower, StoreName.Keys, 100, seconds: 12);
 
-            Assert.Equal(elections, cluster.Elections);
+            Assert.InRange(cluster.Elections - elections, 0, 1);
+            Assert.NotEqual(follower, cluster.Leader);
         },
         members: members);
 

@@ -83,6 +83,6 @@ internal sealed record LedCluster(NodeWorld World, OperatorTools Tools)
         return (DrainResult)result!;
     }
 
-    private static bool Leads(NodeMachine member, StoreName log) =>
+    public static bool Leads(NodeMachine member, StoreName log) =>
         member.Reachable is { } process && process.Find(log)?.Log!.Status.Leader == process.Record.Node;
 }

@@ -14,30 +14,32 @@ public sealed class OverloadedReadTests
 {
     private const int Seconds = 36;
 
+    /// <summary>A follower that needs its whole line for new decrees never catches up, so a majority must do.</summary>
     [Theory]
-    [InlineData(180_000, false, 3)]
-    [InlineData(360_000, false, 3)]
-    [InlineData(170_000, true, 3)] // With more, a follower can need over a second to catch up after an election.
-    [InlineData(360_000, true, 1)] // A follower that needs its whole line for new decrees never catches up.
-    public void Reads_go_on_when_the_leadership_moves_over_full_lines(int bytes, bool doAllWrite, int readersMin) =>
+    [InlineData(180_000, false)]
+    [InlineData(360_000, false)]
+    [InlineData(170_000, true)]
+    [InlineData(360_000, true)]
+    public void Reads_go_on_when_the_leadership_moves_over_full_lines(int bytes, bool doAllWrite) =>
         Run(async cluster =>
         {
             var elections = cluster.Elections;
             var follower = cluster.OtherThan(cluster.Leader);
             cluster.Narrow(mbit: 6);
             List<Read> earlier = [];
+            var badSeconds = 0;
 
             for (var second = 0; second < Seconds; second++)
             {
                 var reads = cluster.Members.ConvertAll(Read.Begin);
                 var entry = doAllWrite ? cluster.Members[second % 3] : follower;
                 await cluster.LoadAsync(() => entry, StoreName.Keys, bytes, seconds: 1);
-                var answered = earlier.Count(static read => read.IsAnswered);
-                Assert.True(second == 0 || answered >= readersMin, $"{answered} members answer in second {second}");
+                badSeconds += second > 0 && earlier.Count(static read => read.IsAnswered) < 2 ? 1 : 0;
                 earlier = reads;
             }
 
             Assert.Equal(elections + 2, cluster.Elections);
+            Assert.InRange(badSeconds, 0, 1);
         });
 
     private sealed class Read() : QueryRequest(linearizable: true)

@@ -8,12 +8,12 @@ namespace Synod.Simulation.Tests;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>All lines to a remote site are equally narrow, so no other leader would reach it better.</summary>
+/// <summary>All lines to a remote site are equally narrow, so the cluster tries other leaders in vain.</summary>
 [Trait("Category", "Slow")]
 public sealed class RemoteSiteTests
 {
     [Fact]
-    public void One_burst_to_a_distant_follower_moves_no_leader() => Run(async cluster =>
+    public void A_distant_follower_serves_again_after_a_burst() => Run(async cluster =>
     {
         var remote = await MoveAwayAsync(cluster, members: 1, mbit: 3, roundTrip: 80, isShared: false);
         var elections = cluster.Elections;
@@ -23,44 +23,33 @@ public sealed class RemoteSiteTests
             _ = PlainWrites.WriteAsync(
                 cluster.Leader.Process!.Find(StoreName.Keys)!, $"long{write}", new byte[1_000_000]);
         }
-        var answered = await cluster.LoadAsync(() => remote, StoreName.Keys, 100, seconds: 40);
+        await cluster.LoadAsync(() => remote, StoreName.Keys, 100, seconds: 45);
 
-        Assert.True(
-            cluster.Elections == elections && answered > 0.9,
-            $"{cluster.Elections - elections} elections, and the follower has answered {answered:P0} of its writes");
+        Assert.InRange(await cluster.LoadAsync(() => remote, StoreName.Keys, 100, seconds: 10), 0.9, 1);
+        Assert.InRange(cluster.Elections - elections, 0, 2);
     });
-
-    [Theory]
-    [InlineData(3, 40, false)]
-    [InlineData(2, 200, true)]
-    public void Distance_makes_no_narrow_line_wide(int mbit, int roundTrip, bool isShared) => Run(async cluster =>
-    {
-        var remote = await MoveAwayAsync(cluster, members: 1, mbit, roundTrip, isShared);
-
-        await AssertLeaderStaysAsync(cluster, remote, mbit);
-    });
-
-    [Fact]
-    public void A_wide_line_within_the_remote_site_moves_no_leader() => Run(
-        async cluster =>
-        {
-            var remote = await MoveAwayAsync(cluster, members: 2, mbit: 2, roundTrip: 2, isShared: false);
-
-            await AssertLeaderStaysAsync(cluster, remote, mbit: 2);
-        },
-        members: 5);
 
     /// <summary>The long writes exceed the line by 40 percent. The short ones wait on the remote member.</summary>
-    private static async Task AssertLeaderStaysAsync(LedCluster cluster, NodeMachine remote, int mbit)
-    {
-        var (leader, elections) = (cluster.Leader, cluster.Elections);
+    [Theory]
+    [InlineData(3, 3, 40, false)]
+    [InlineData(3, 2, 200, true)]
+    [InlineData(5, 2, 2, false)]
+    public void The_near_members_keep_leading_and_serving(int members, int mbit, int roundTrip, bool isShared) => Run(
+        async cluster =>
+        {
+            var remote = await MoveAwayAsync(cluster, members / 2, mbit, roundTrip, isShared);
+            var near = cluster.Leader;
+            var elections = cluster.Elections;
 
-        await Task.WhenAll(
-            cluster.LoadAsync(() => leader, StoreName.Keys, mbit * 35_000, seconds: 35),
-            cluster.LoadAsync(() => remote, StoreName.Keys, 100, seconds: 35));
+            var answered = await Task.WhenAll(
+                cluster.LoadAsync(() => near, StoreName.Keys, mbit * 35_000, seconds: 35),
+                cluster.LoadAsync(() => remote, StoreName.Keys, 100, seconds: 35));
 
-        Assert.Equal(0, cluster.Elections - elections);
-    }
+            Assert.Equal(1, answered[0]);
+            Assert.InRange(cluster.Elections - elections, 0, 2);
+            Assert.NotEqual(remote, cluster.Leader);
+        },
+        members: members);
 
     /// <returns>The first of the followers that are now at the remote site.</returns>
     private static async Task<NodeMachine> MoveAwayAsync(

@@ -56,7 +56,7 @@ public sealed class SteppingAsideTests
         var (follower, meter) = (cluster.Follower, cluster.Measure());
         await cluster.Tools.RetryAsync("no write arrives", () => cluster.WriteAsync(follower, 100));
         Assert.InRange(meter.Seconds(), 4, 8);
-        Assert.Equal(1, leader.Process!.CountOf(nameof(SlownessLog.SteppingAside)));
+        Assert.Equal(1, leader.Process!.CountOf(nameof(SlownessLog.ReplacingLeader)));
     });
 
     /// <summary>The successor could not collect a quorum of promises, and the leader can still serve reads.</summary>
@@ -68,7 +68,7 @@ public sealed class SteppingAsideTests
         Assert.True(await cluster.WriteAsync(follower, 100));
         follower.Stop();
         await cluster.World.Routines.DelayAsync(30_000);
-        Assert.Equal(0, leader.Process!.CountOf(nameof(SlownessLog.SteppingAside)));
+        Assert.Equal(0, leader.Process!.CountOf(nameof(SlownessLog.ReplacingLeader)));
         Assert.Equal(leader.Process.Record.Node, leader.Process.Keys.Node.Status.Leader);
     });
 

@@ -31,7 +31,7 @@ internal static class SlownessWorlds
             Of("all members apply slowly", Ailment.AllApplySlowly),
             Of("a clock is wrong", Ailment.ClockIsWrong),
             Of("a clock is nearly right, and its reports are late", Ailment.ClockIsNearlyRight),
-            new("a leader steps aside", world.TimesLogged(nameof(SlownessLog.SteppingAside))),
+            new("a better voter replaces a leader", world.TimesLogged(nameof(SlownessLog.ReplacingLeader))),
             new("a renewal is answered beside a slow member", slowness.Holders.Renewed),
             new("a dead holder's lock is freed beside a slow member", slowness.Holders.Freed),
         ]);

@@ -1,5 +1,6 @@
 using Synod.Engine.DiskSpace;
 using Synod.Engine.Divergence;
+using Synod.Engine.Leaders;
 using Synod.Engine.Log;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;

@@ -44,15 +44,11 @@ internal sealed class OwnStalls(NodeContext node, LogHost host, ValueExchange va
 
     public void BatchPosted() => _batchesPosted++;
 
-    /// <summary>Whether a record has waited so long for the journal.</summary>
-    public bool HasDiskWaited(Instant now, TimeSpan time) =>
-        host.OldestUnsynced <= now && now - host.OldestUnsynced >= time;
-
     public void Look(Instant now)
     {
         var applyWait = MeasureApply(now);
         IsApplyStalledLong = applyWait >= UnreadyAfter;
-        Current = HasDiskWaited(now, _options.StalledSync) ? Stall.Disk
+        Current = host.OldestUnsynced <= now && now - host.OldestUnsynced >= _options.StalledSync ? Stall.Disk
             : values.IsStalledLong ? Stall.Value
             : applyWait >= _options.Replica.ElectionTimeout && applyWait >= StalledApplyMin ? Stall.Apply
             : Stall.None;

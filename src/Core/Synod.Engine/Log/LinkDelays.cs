@@ -8,6 +8,7 @@ namespace Synod.Engine.Log;
 internal sealed class LinkDelays(Replica replica, IPeers peers)
 {
     private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly List<NodeId> _linked = [];
     private Instant _measureAt;
@@ -18,8 +19,21 @@ internal sealed class LinkDelays(Replica replica, IPeers peers)
     /// <summary>The delay of the data lane on which commands leave for the leader.</summary>
     public LinkDelay ToLeader => peers.DelayOf(replica.WayToLeader, PeerLane.Data);
 
-    /// <summary>How much longer the last heartbeats to a peer and back have needed than over empty queues.</summary>
-    public TimeSpan LatenessOf(NodeId peer) => replica.RoundTripOf(peer) - peers.DelayOf(peer, PeerLane.Data).RoundTrip;
+    /// <summary>
+    /// How late this node would learn that a majority has elected another voter. Zero if they need it for that, or if
+    /// the heartbeats of any of them are in time.
+    /// </summary>
+    public TimeSpan OwnLateness()
+    {
+        if (Progress == TimeSpan.Zero)
+        {
+            return TimeSpan.Zero; // Without a queue, longer round trips come from a longer route.
+        }
+        var voters = replica.Configuration.Voters;
+        var others = voters.Where(each => each != replica.Self && replica.LastHeartbeatOf(each) is not null).ToList();
+        var lateness = others.Count > voters.Count / 2 ? others.Min(LatenessOf) : TimeSpan.Zero;
+        return lateness >= LateAfter ? lateness : TimeSpan.Zero;
+    }
 
     /// <summary>Measures the links to a peer until they are lost. The member list can admit that peer later.</summary>
     public void Add(NodeId peer)
@@ -46,4 +60,8 @@ internal sealed class LinkDelays(Replica replica, IPeers peers)
             replica.SetDelay(peer, data, peers.DelayOf(peer, PeerLane.Bulk));
         }
     }
+
+    /// <summary>How much longer the last heartbeats to a peer and back have needed than over empty queues.</summary>
+    private TimeSpan LatenessOf(NodeId peer) =>
+        replica.RoundTripOf(peer) - peers.DelayOf(peer, PeerLane.Data).RoundTrip;
 }

@@ -97,9 +97,6 @@ internal sealed class LogHost
     /// <summary>All slots up to here are known to be chosen.</summary>
     public Slot ChosenUpTo => _replica.ChosenUpTo;
 
-    /// <inheritdoc cref="Replica.OpenSlots"/>
-    internal ulong OpenSlots => _replica.OpenSlots;
-
     /// <summary>The most bytes of a command, its envelope included.</summary>
     public int CommandBytesMax => _replica.CommandBytesMax;
 
@@ -184,9 +181,6 @@ internal sealed class LogHost
 
     /// <summary>Asks another member to lead, if this node leads.</summary>
     public void TransferLeadership(Instant now, NodeId to) => _replica.TransferLeadership(now, to, Output);
-
-    /// <inheritdoc cref="Replica.TransferLeadership"/>
-    internal bool TryTransferLeadership(Instant now, NodeId to) => _replica.TransferLeadership(now, to, Output);
 
     /// <inheritdoc cref="Replica.Campaign"/>
     internal void Campaign(Instant now) => _replica.Campaign(now, Output);

@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Engine.Leaders;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
 using Synod.Storage.Identity;
@@ -188,17 +189,16 @@ internal sealed class MemberBoard
     /// <summary>There is a new verdict, for which a change of members may wait.</summary>
     internal void ProofsArrived() => _wakeCore();
 
-    internal Ranking RankingAt(Paxos.Instant now, Paxos.Configuration voters) => new(
-        (Followed ?? this).Proofs?.Last is { } verdict && verdict.HoldsAt(now) ? verdict : null, voters.Voters, Group);
-
-    /// <summary>Sorts possible leaders of this log, the best first. Equal ones keep their order.</summary>
-    internal IEnumerable<Paxos.NodeId> BestFirst(
-        Paxos.Instant now, Paxos.Configuration voters, IEnumerable<Paxos.NodeId> candidates)
+    /// <summary>The first of these voters in the order of the <see cref="LeaderChoice"/>, apart from stalls.</summary>
+    internal Paxos.NodeId BestOf(Paxos.Instant now, Paxos.Configuration configuration, IEnumerable<Paxos.NodeId> voters)
     {
-        var ranking = RankingAt(now, voters);
         var proofs = (Followed ?? this).Proofs;
-        return candidates.OrderByDescending(each => ranking.Of(each, proofs?.StandingOf(each) ?? default))
-            .ThenByDescending(ranking.HasCaughtUp);
+        var verdict = proofs?.Last is { } last && last.HoldsAt(now) ? last : null;
+        return voters
+            .Select(voter => new Candidate(
+                voter, HasStalled: false, Reach.Of(voter, verdict, configuration.Voters, Group),
+                proofs?.StandingOf(voter) ?? default, IsFit: true))
+            .MaxBy(static voter => voter.Precedence).Id;
     }
 
     /// <summary>In group 0: forgets a removed group, because changes of members would wait for it.</summary>

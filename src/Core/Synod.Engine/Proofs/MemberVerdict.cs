@@ -63,8 +63,11 @@ internal sealed record MemberVerdict(
     /// </summary>
     public bool SharesOverload(NodeId member, IReadOnlyList<NodeId> voters) =>
         CopyOf(member, StoreName.Keys) is { Missing: ProofStep.CatchUp } && Waiting.Count > 0
-        && voters.All(new Ranking(this, voters, StoreName.Keys.Number).HasOwnSteps)
+        && voters.All(voter => CopyOf(voter, StoreName.Keys) is { HasOwnSteps: true })
         && Able(voters, StoreName.Keys).Count <= voters.Count / 2;
+
+    public CopyProof? CopyOf(NodeId member, uint store) =>
+        Of(member)?.Copies.FirstOrDefault(copy => copy.Store == store);
 
     public bool Carries(NodeId from, NodeId to) => from == to || Of(to)?.From(from) == LinkResult.Proved;
 

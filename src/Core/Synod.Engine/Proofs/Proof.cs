@@ -35,19 +35,6 @@ internal enum LinkResult : byte
     Blocked = 4,
 }
 
-/// <summary>The least rate that the traffic or the probes of a link have shown. The numbers are on the wire.</summary>
-internal enum LineSpeed : byte
-{
-    /// <summary>The line is narrower, or nothing has shown more.</summary>
-    Unknown = 0,
-
-    /// <summary>5 Mbit/s, which is as much as a probe can show for an idle line.</summary>
-    Wide = 1,
-
-    /// <summary>200 Mbit/s.</summary>
-    Fast = 2,
-}
-
 /// <summary>What a member has shown for its copy of one store.</summary>
 /// <param name="Store">The number of the store.</param>
 /// <param name="Condition">The condition of the copy at the end of the probes.</param>
@@ -64,6 +51,9 @@ internal sealed record CopyProof(
     /// <summary>Whether a write gets through. The copy can still lack its vote, and older data.</summary>
     public bool Works => Runs && Missing is null;
 
+    /// <summary>Catching up does not count, because no follower of a faulty leader can prove it.</summary>
+    public bool HasOwnSteps => Runs && Missing is null or ProofStep.CatchUp;
+
     public bool TakesWrites => Works && !IsDiskFull;
 
     public bool IsComplete => Condition == StoreCondition.Ready;
@@ -74,12 +64,6 @@ internal sealed record LinkProof(NodeId From, LinkResult Result)
 {
     /// <inheritdoc cref="CopyProof.IsSlow"/>
     public bool IsSlow { get; init; }
-
-    /// <summary>Whether a probe has needed more than <see cref="Proof.WideLineMax"/>.</summary>
-    public bool IsNarrow { get; init; }
-
-    /// <summary>The rate of one lane counts only if the other one is as fast, or proved.</summary>
-    public LineSpeed Speed { get; init; }
 }
 
 /// <summary>The answer of one member. A store or link that it does not name has no proof.</summary>
@@ -93,9 +77,6 @@ internal sealed record Proof(NodeId Member, IReadOnlyList<CopyProof> Copies, IRe
     /// thirty steps in a row, if an upload meets a pass of the object store. They must end within ten seconds.
     /// </summary>
     public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(333);
-
-    /// <summary>The time for the probes of a line with about 5 Mbit/s to spare, beside round trips.</summary>
-    public static readonly TimeSpan WideLineMax = TimeSpan.FromMilliseconds(60);
 
     /// <summary>Whether it is drained, or tries to be, at the time of its answer.</summary>
     public bool MayStop { get; init; }

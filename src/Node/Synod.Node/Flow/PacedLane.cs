@@ -1,7 +1,6 @@
 using Synod.Contracts;
 using Synod.Contracts.Frames;
 using Synod.Contracts.Messages;
-using Synod.Engine.Proofs;
 using Synod.Paxos;
 
 namespace Synod.Node.Flow;
@@ -28,7 +27,6 @@ internal sealed class PacedLane
     private readonly Action _wake;
     private readonly SendWindow _window;
     private readonly LaneDelay _delay;
-    private readonly LaneSpeed _speed = new();
     private readonly FrameAssembly _assembly;
     private readonly WaitingFrames _waiting = new();
     private readonly ByteWriter _packet = new(64);
@@ -62,7 +60,6 @@ internal sealed class PacedLane
             _waiting.Clear();
             _window.Reset();
             _delay.Reset();
-            _speed.Reset();
             _assembly.Reset();
         }
         _wake();
@@ -95,7 +92,6 @@ internal sealed class PacedLane
         lock (_gate)
         {
             var frame = _assembly.Add(piece);
-            _speed.Take(now, _assembly.Received);
             _delay.TakePiece(now, piece, isLast: frame is not null);
             Report(now);
             return frame;
@@ -126,15 +122,6 @@ internal sealed class PacedLane
         lock (_gate)
         {
             return _delay.At(now);
-        }
-    }
-
-    /// <summary>See <see cref="LaneSpeed"/>.</summary>
-    public LineSpeed SpeedAt(Instant now)
-    {
-        lock (_gate)
-        {
-            return _speed.At(now);
         }
     }
 

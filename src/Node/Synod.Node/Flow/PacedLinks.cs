@@ -3,7 +3,6 @@ using Synod.Contracts.Frames;
 using Synod.Contracts.Memory;
 using Synod.Contracts.Messages;
 using Synod.Engine;
-using Synod.Engine.Proofs;
 using Synod.Node.Machines;
 using Synod.Paxos;
 
@@ -38,8 +37,6 @@ internal sealed class PacedLinks(Machine machine, IMemberLinks links, NodeFault 
     public PeerTraffic TrafficOf(NodeId peer) => links.TrafficOf(peer);
 
     public LinkDelay DelayOf(NodeId peer, PeerLane lane) => Find(peer, lane)?.DelayAt(machine.Now) ?? default;
-
-    public LineSpeed SpeedFrom(NodeId peer, PeerLane lane) => Find(peer, lane)?.SpeedAt(machine.Now) ?? default;
 
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) =>
         TrySend(to, lane, new FrameParts([], frame));

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Synod.Contracts;
 using Synod.Engine;
+using Synod.Engine.Leaders;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
@@ -118,17 +119,19 @@ internal sealed class LogObserver(ILogger log, IReadOnlyList<InitialMember> memb
     private bool IsNew(in ReplicaEvent e) => _logged.Add((e.Node, e.Kind));
 
     /// <inheritdoc/>
-    public void SteppingAside(NodeId successor, string why)
+    public void ReplacingLeader(NodeId leader, NodeId successor, Reason reason)
     {
-        var name = NameOf(successor);
-        log.SteppingAside(name, why);
-    }
-
-    /// <inheritdoc/>
-    public void TakingOver(NodeId leader)
-    {
-        var name = NameOf(leader);
-        log.TakingOver(name);
+        var why = reason switch
+        {
+            Reason.Stall => "has a stall; its log names the disk or the thread",
+            Reason.Reach => "reaches fewer voters in time while writes wait; check its load, its lines and their MTU",
+            Reason.Drain => "is drained",
+            _ => "has a lower priority",
+        };
+        var level = reason is Reason.Stall or Reason.Reach ? LogLevel.Warning : LogLevel.Information;
+        var leaderName = NameOf(leader);
+        var successorName = NameOf(successor);
+        log.ReplacingLeader(level, successorName, leaderName, why);
     }
 
     /// <inheritdoc/>

@@ -5,12 +5,9 @@ namespace Synod.Node.Logging;
 /// <summary>Log messages about parts that are slow or wrong, although they report no error.</summary>
 internal static partial class SlownessLog
 {
-    [LoggerMessage(LogLevel.Warning, "this leader cannot serve, and asks {Successor} to lead: {Why}")]
-    public static partial void SteppingAside(this ILogger log, string successor, string why);
-
-    [LoggerMessage(
-        LogLevel.Warning, "writes wait for the full lines of {Leader}, so this member tries to lead; check their speed")]
-    public static partial void TakingOver(this ILogger log, string leader);
+    [LoggerMessage("{Successor} should lead, because the leader {Leader} {Why}")]
+    public static partial void ReplacingLeader(
+        this ILogger log, LogLevel level, string successor, string leader, string why);
 
     [LoggerMessage(LogLevel.Information, "this member is being drained, and leaves its leaderships to the others")]
     public static partial void DrainBegun(this ILogger log);

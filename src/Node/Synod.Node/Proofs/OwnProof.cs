@@ -94,8 +94,6 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer),
-            IsNarrow = LanesFrom(peer).Any(probe => probe.Duration > Proof.WideLineMax + (2 * RoundTripTo(peer))),
-            Speed = SpeedFrom(peer),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
@@ -115,18 +113,6 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
             var hadTime = paced[0].Duration + Proof.QuickStepMax + (2 * RoundTripTo(peer)) < Proof.StepTimeMax;
             return IsProved(control) ? IsSlow(control, RoundTripTo(peer)) : IsProved(paced[0]) && hadTime;
         }
-
-        // A fast lane says nothing about the other one.
-        LineSpeed SpeedFrom(NodeId peer)
-        {
-            var speeds = Array.ConvertAll(s_lanes, lane => context.Links.Peers.SpeedFrom(peer, lane));
-            var speed = speeds.Where((_, place) => !IsProved(LanesFrom(peer)[place])).Append(speeds.Max()).Min();
-            return speed == LineSpeed.Unknown && HasWideProbes(peer) ? LineSpeed.Wide : speed;
-        }
-
-        // Only one round trip is certain. The benefit of a second one would make any long line wide.
-        bool HasWideProbes(NodeId peer) =>
-            LanesFrom(peer).All(probe => IsProved(probe) && probe.Duration <= Proof.WideLineMax + RoundTripTo(peer));
 
         CopyProof OfCopy(StoreStatus status) => stores.Find(status.Store) is not { } store
             ? new CopyProof(status.Store.Number, status.Condition, ProofStep.Turn)

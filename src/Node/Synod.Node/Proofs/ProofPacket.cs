@@ -45,6 +45,9 @@ internal sealed record DrainAnswer(ulong Number, DrainResult Result) : ProofPack
 /// <param name="Number">A random number that the answer repeats, so that no late answer counts.</param>
 internal abstract record ProofPacket(ulong Number)
 {
+    /// <summary>Only members of 0.5.0 use these bytes of each link.</summary>
+    private const int LineSpeedBytes = 2;
+
     private enum Kind : byte
     {
         Question = 1,
@@ -181,8 +184,9 @@ internal abstract record ProofPacket(ulong Number)
             writer.U32(link.From.Number);
             writer.U8((byte)link.Result);
             writer.Flag(link.IsSlow);
-            writer.Flag(link.IsNarrow);
-            writer.U8((byte)link.Speed);
+            // Members of 0.5.0 read here whether the line is narrow, and its speed. 0 means that it is unknown.
+            writer.Flag(link.IsSlow);
+            writer.U8(0);
         }
         writer.Flag(proof.MayStop);
     }
@@ -201,12 +205,8 @@ internal abstract record ProofPacket(ulong Number)
         List<LinkProof> links = [];
         for (var left = r.U8(); left > 0; left--)
         {
-            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8())
-            {
-                IsSlow = r.Flag(),
-                IsNarrow = r.Flag(),
-                Speed = (LineSpeed)r.U8(),
-            });
+            links.Add(new LinkProof(new NodeId(r.U32()), (LinkResult)r.U8()) { IsSlow = r.Flag() });
+            r.Skip(LineSpeedBytes);
         }
         return new Proof(member, copies, links) { MayStop = r.Flag() };
     }

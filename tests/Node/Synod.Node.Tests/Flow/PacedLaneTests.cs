@@ -1,5 +1,4 @@
 using Synod.Contracts;
-using Synod.Engine.Proofs;
 using Synod.Contracts.Messages;
 using Synod.Node.Flow;
 
@@ -58,51 +57,6 @@ public sealed class PacedLaneTests
         wire.Pass(5000);
 
         Assert.InRange(wire.Far.DataDelay.Progress.TotalSeconds, 2, 5);
-    }
-
-    [Theory]
-    [InlineData(4, false)]
-    [InlineData(6, true)]
-    public void A_lane_is_wide_while_it_delivers_5_Mbit(int mbit, bool isWide)
-    {
-        var wire = new Wire(mbit, 2);
-        wire.Near.Send(PeerLane.Data, FrameOf(1, 4 * Megabyte));
-
-        wire.Pass(4000);
-        Assert.Equal(isWide ? LineSpeed.Wide : LineSpeed.Unknown, wire.Far[PeerLane.Data].SpeedAt(wire.Now));
-
-        wire.Pass(5000);
-        Assert.Equal(LineSpeed.Unknown, wire.Far[PeerLane.Data].SpeedAt(wire.Now));
-    }
-
-    [Theory]
-    [InlineData(160, false)]
-    [InlineData(240, true)]
-    public void A_lane_is_fast_for_ten_seconds_after_it_has_delivered_200_Mbit(int mbit, bool isFast)
-    {
-        var wire = new Wire(mbit, 2);
-        wire.Near.Send(PeerLane.Data, FrameOf(1, 12 * Megabyte));
-
-        wire.Pass(9000);
-        Assert.Single(wire.Far.Frames);
-        Assert.Equal(isFast, wire.Far[PeerLane.Data].SpeedAt(wire.Now) == LineSpeed.Fast);
-        Assert.Equal(LineSpeed.Unknown, wire.Far[PeerLane.Bulk].SpeedAt(wire.Now));
-
-        wire.Pass(2000);
-        Assert.Equal(LineSpeed.Unknown, wire.Far[PeerLane.Data].SpeedAt(wire.Now));
-    }
-
-    [Fact]
-    public void A_new_connection_is_not_fast_because_the_last_one_was()
-    {
-        var wire = new Wire(240, 2);
-        wire.Near.Send(PeerLane.Data, FrameOf(1, 12 * Megabyte));
-        wire.Pass(2000);
-        Assert.Equal(LineSpeed.Fast, wire.Far[PeerLane.Data].SpeedAt(wire.Now));
-
-        wire.Far[PeerLane.Data].Reset(isUp: true);
-
-        Assert.Equal(LineSpeed.Unknown, wire.Far[PeerLane.Data].SpeedAt(wire.Now));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal static class LeadershipTransfer
             }
             if (!others.Contains(asked))
             {
-                asked = node.Membership.BestFirst(machine.Now, node.Configuration, others).First();
+                asked = node.Membership.BestOf(machine.Now, node.Configuration, others);
                 node.TransferLeadership(asked);
             }
             await machine.DelayAsync(PollInterval);

@@ -1,4 +1,5 @@
 using Synod.Engine.Core;
+using Synod.Engine.Leaders;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
 using Synod.Node.Proofs;
@@ -21,21 +22,27 @@ internal enum ClientAdvice
     CutOff,
 }
 
-/// <summary>Decides the <see cref="ClientAdvice"/> for this node from the verdicts (decision 0051).</summary>
+/// <summary>
+/// Decides the <see cref="ClientAdvice"/> for this node (decision 0051). Each voter leads the commands of its own
+/// clients, so the <see cref="LeaderChoice"/> judges it as it would a leader.
+/// </summary>
 internal sealed class ClientService(StoreContext context)
 {
     /// <summary>It bridges the time to the next verdict of a peer, and the way of its notice.</summary>
     private static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
 
-    private readonly HandicapWatch _own = new();
+    /// <summary>The reliefs of one round of verdicts arrive within this time.</summary>
+    private static readonly TimeSpan RoundTime = Proof.StepTimeMax;
+
     private readonly LateVoters _lateVoters = new(context);
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
 
     /// <summary>Without its clients the node looks sound, and they would come back at once.</summary>
-    private readonly Backoff _absences = new(TimeSpan.FromSeconds(5), factor: 2, TimeSpan.FromMinutes(10));
-    private Instant _avoidedUntil;
-    private Instant _relievedUntil;
-    private bool _hasFault;
+    private readonly Backoff _backoff = new();
+
+    /// <summary>The first and the last relief; null after a long pause. The back-off holds while it is set.</summary>
+    private (Instant First, Instant Last)? _reliefs;
+    private MemberVerdict? _judged;
     private volatile ClientAdvice _advice;
 
     /// <summary>Any thread may read it.</summary>
@@ -44,57 +51,69 @@ internal sealed class ClientService(StoreContext context)
     public void Look(Instant now, IProofSource proofs)
     {
         var self = context.Keys.Node.Status.Self;
-        var voters = context.Board.List?.Voters.Voters ?? [];
+        var configuration = context.Board.List?.Voters;
+        var voters = configuration?.Voters ?? [];
         _isolation.SampleCondition(now, voters.Count > 0 && voters.Count(context.Hears) <= voters.Count / 2);
         if (voters.Count > 2)
         {
             _lateVoters.Look(now, voters, proofs);
         }
-        if (proofs.Last is { } verdict && !ReferenceEquals(verdict, _own.Verdict))
+        if (configuration is not null && proofs.Last is { } verdict && !ReferenceEquals(verdict, _judged))
         {
-            Take(now, verdict, self, voters);
+            _judged = verdict;
+            Judge(_lateVoters.AddTo(now, verdict), self, configuration);
         }
-        var isRelieved = context.Links.Proofs.TakeRelief();
-        if (isRelieved)
-        {
-            _relievedUntil = now + ReliefHoldsFor;
-        }
-        if (_own.IsConfirmed(HandicapWatch.ConfirmedAfter) || isRelieved)
-        {
-            if (now >= _avoidedUntil)
-            {
-                _absences.Fail(now);
-            }
-            _avoidedUntil = now + _absences.WaitAt(now);
-        }
-        if (_own.NeedsVerdict(now))
+        FollowReliefs(now);
+        if (_reliefs is not null && TrafficWatch.NeedsVerdict(now, now, proofs))
         {
             proofs.Ask();
         }
+        // An overload follows the clients of Sentinel to the next member, so it causes no second round of reliefs.
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : _hasFault || now < _relievedUntil || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
-            : now < _avoidedUntil ? ClientAdvice.Avoid
+            : _reliefs?.Last - _reliefs?.First >= RoundTime || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : now < _backoff.HoldsUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
 
-    private void Take(Instant now, MemberVerdict shared, NodeId self, IReadOnlyList<NodeId> voters)
+    /// <summary>Each member judges for all, because one behind a full line gets its answers too late.</summary>
+    private void Judge(MemberVerdict verdict, NodeId self, Configuration configuration)
     {
-        var verdict = _lateVoters.AddTo(now, shared);
-        var ranking = new Ranking(verdict, voters, StoreName.Registers.Number);
-        _own.Take(shared, ranking.HandicapOf(self), ranking.HasWideLinesBeside(self));
-        _hasFault = _own.HasFaultLasted(HandicapWatch.ConfirmedAfter) && (_hasFault || AreOthersQuick(self));
-
-        // Each member judges for all, because one behind a full line gets no answers in time for a verdict of its own.
-        foreach (var voter in voters.Where(voter => verdict.Waiting.Contains((voter, StoreName.Registers.Number))))
+        var store = StoreName.Registers.Number;
+        Candidate[] voters =
+        [
+            .. configuration.Voters.Select(voter => new Candidate(
+                voter, HasStalled: false, Reach.Of(voter, verdict, configuration.Voters, store), Standing: default,
+                IsFit: true)),
+        ];
+        // A register needs only a majority. A relieved node has no clients that could wait, so it counts as waiting.
+        foreach (var voter in voters.Where(static voter => !voter.Reach.IsMajority))
         {
-            if (!ranking.Serves(voter) && AreOthersQuick(voter) && ranking.HasWideLinesBeside(voter))
+            var doWritesWait =
+                verdict.Waiting.Contains((voter.Id, store)) || (voter.Id == self && _reliefs is not null);
+            if (LeaderChoice.ChallengeTo(voter, voters, configuration.Quorums, doWritesWait)
+                is { Successor.Reach.IsQuick: true })
             {
-                context.Links.Proofs.SendIfLinked(voter, new ReliefNotice());
+                context.Links.Proofs.SendIfLinked(voter.Id, new ReliefNotice());
             }
         }
+    }
 
-        // Under an overload, one member can just miss the time that the others just meet.
-        bool AreOthersQuick(NodeId member) =>
-            verdict.Able(voters.Except([member]), StoreName.Registers).Count > voters.Count / 2;
+    private void FollowReliefs(Instant now)
+    {
+        if (now - _reliefs?.Last >= ReliefHoldsFor)
+        {
+            _reliefs = null;
+        }
+        if (!context.Links.Proofs.TakeRelief())
+        {
+            return;
+        }
+        if (_reliefs is null)
+        {
+            _backoff.Grow(now);
+        }
+        _backoff.Renew(now);
+        _reliefs = (_reliefs?.First ?? now, now);
+        Check.That(_reliefs.Value.First <= now && now + ReliefHoldsFor <= _backoff.HoldsUntil);
     }
 }

@@ -8,7 +8,7 @@ namespace Synod.Simulation.Tests;
 
 /// <summary>A member without its proof gives up leaders and clients only if another can do better.</summary>
 [Trait("Category", "Slow")]
-public sealed class HandicapTests
+public sealed class ReachTests
 {
     [Theory]
     [InlineData(true)]
@@ -40,9 +40,9 @@ public sealed class HandicapTests
     });
 
     [Theory]
-    [InlineData(2, 0)]
-    [InlineData(6, 3)]
-    public void An_overload_of_all_lines_elects_seldom_and_fails_no_check(int mbit, int most) => Run(async cluster =>
+    [InlineData(2)]
+    [InlineData(6)]
+    public void An_overload_of_all_lines_elects_seldom_and_fails_no_check(int mbit) => Run(async cluster =>
     {
         var elections = cluster.Elections;
         cluster.Narrow(mbit);
@@ -54,7 +54,24 @@ public sealed class HandicapTests
             Assert.All(cluster.Members, static member => Assert.True(RelayOf(member).TakesClients));
         }
 
-        Assert.InRange(cluster.Elections - elections, 0, most);
+        Assert.InRange(cluster.Elections - elections, 0, 2);
+    });
+
+    /// <summary>The clients follow the leader, so each leader has full lines, and each follower looks better.</summary>
+    [Fact]
+    public void A_lasting_overload_causes_three_elections_in_ten_minutes() => Run(async cluster =>
+    {
+        var elections = cluster.Elections;
+        var entry = cluster.Leader;
+        cluster.Narrow(mbit: 1);
+
+        for (var second = 0; second < 600; second++)
+        {
+            entry = cluster.Members.Find(static member => Leads(member, StoreName.Keys)) ?? entry;
+            await cluster.LoadAsync(() => entry, StoreName.Keys, 30_000, seconds: 1);
+        }
+
+        Assert.Equal(3, cluster.Elections - elections);
     });
 
     [Fact]

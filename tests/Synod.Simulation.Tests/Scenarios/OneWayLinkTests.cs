@@ -9,9 +9,9 @@ namespace Synod.Simulation.Tests;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>A fast line excuses neither its opposite direction, nor another lane, nor another voter.</summary>
+/// <summary>A link counts only if both of its directions and both lanes work.</summary>
 [Trait("Category", "Slow")]
-public sealed class FastLineOtherLineTests
+public sealed class OneWayLinkTests
 {
     private const int SecondsMax = 30;
 

@@ -8,9 +8,9 @@ namespace Synod.Simulation.Tests;
 
 #pragma warning disable CA2007 // The scripts run in simulated time.
 
-/// <summary>A fast lane delays no handover for another handicap.</summary>
+/// <summary>A leader that lacks some links is replaced, also if its other links carry long writes.</summary>
 [Trait("Category", "Slow")]
-public sealed class FastLineHandicapTests
+public sealed class BlockedLinkTests
 {
     private const int SecondsMax = 140;
 
