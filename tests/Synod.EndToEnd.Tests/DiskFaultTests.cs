@@ -59,7 +59,9 @@ public sealed class DiskFaultTests(ITestOutputHelper output)
             await disk!.FreezeAsync();
             await cluster.PutEventuallyAsync("key", "value", sound);
 
-            await frozen.WaitForLineAsync(" WARN ", "this leader cannot serve");
+            await TestCluster.WaitAsync(
+                "the leader or its successor names the stall",
+                () => Task.FromResult(cluster.Nodes.Any(node => node.HasLine(" WARN ", $"{frozen.Name} has a stall"))));
             await frozen.WaitForLineAsync(" ERROR ", "the disk hangs", frozen.DataDirectory);
             Assert.Equal(0, await cluster.MetricAsync(frozen, "synod_node_ready"));
             Assert.Equal(1, await cluster.MetricAsync(frozen, "synod_disk_stalled"));
