@@ -166,6 +166,21 @@ public sealed class PartialFaultTests
     [Fact]
     public void A_leader_whose_links_actor_crawls_is_replaced() => Run(null, seed: 701481);
 
+    /// <summary>The master has a backlog in the next verdict too, before the overload shows at its successor.</summary>
+    [Theory]
+    [InlineData(536002556082)]
+    [InlineData(536002556756)]
+    public void An_overload_that_follows_the_clients_empties_no_load_balancer(ulong seed) =>
+        Run(Combination.Of(seed), seed);
+
+    [Fact]
+    public void A_member_with_a_blocked_lane_leaves_the_load_balancer_without_a_trial() =>
+        Run(Combination.Of(536002558411), 536002558411);
+
+    /// <summary>Its followers prove their reads slowly, and that is no sign of slow disks.</summary>
+    [Fact]
+    public void A_leader_that_gets_no_question_in_time_is_replaced() => Run(Combination.Of(536002558022), 536002558022);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = Combination.FaultOf(seed);

@@ -111,7 +111,7 @@ internal static class LeaderChoice
         // No load explains a stall of one member, or a link that passes only heartbeats. So no hold applies.
         var isFaulty = reason == Reason.Stall
             || (reason == Reason.Reach && leader.Reach.Blocked > successor.Reach.Blocked);
-        var lacksOwnStep = reason == Reason.Stall || (reason == Reason.Reach && leader.Reach.Voters == 0);
+        var lacksOwnStep = reason == Reason.Stall || (reason == Reason.Reach && leader.Reach.LacksOwnStep);
         var wait = reason switch
         {
             _ when lacksOwnStep && !successor.Reach.IsQuick => timeout * SlowQuorumTimeouts,

@@ -5,8 +5,8 @@ namespace Synod.Engine.Leaders;
 
 /// <summary>What a verdict shows of one voter in one store.</summary>
 /// <param name="Voters">
-/// The voters, itself included, that have proved their own steps, and the links to it and back. It is 0 if a step of
-/// its own is missing.
+/// The voters, itself included, that have proved their own steps, and the links to it and back. It is 0 without a
+/// proof of its own steps.
 /// </param>
 /// <param name="IsMajority">Whether they are a majority.</param>
 /// <param name="IsQuick">Whether those of them with quick steps are a majority.</param>
@@ -14,6 +14,9 @@ namespace Synod.Engine.Leaders;
 /// <param name="HasCaughtUp">Whether its copy has all acknowledged writes, and room for more.</param>
 internal readonly record struct Reach(int Voters, bool IsMajority, bool IsQuick, int Blocked, bool HasCaughtUp)
 {
+    /// <summary>Whether it has answered, and misses a step. Without an answer, its line is the likely cause.</summary>
+    public bool LacksOwnStep { get; init; }
+
     /// <summary>Without a verdict, all voters are equal, and nothing counts against them.</summary>
     private static Reach Unknown => new(Voters: 0, IsMajority: true, IsQuick: true, Blocked: 0, HasCaughtUp: true);
 
@@ -30,7 +33,10 @@ internal readonly record struct Reach(int Voters, bool IsMajority, bool IsQuick,
             IsMajority: reached.Count > voters.Count / 2,
             IsQuick: reached.Count(voter => !verdict.CopyOf(voter, store)!.IsSlow) > voters.Count / 2,
             Blocked: voters.Count(voter => IsBlocked(member, voter) || IsBlocked(voter, member)),
-            HasCaughtUp: verdict.CopyOf(member, store) is { TakesWrites: true });
+            HasCaughtUp: verdict.CopyOf(member, store) is { TakesWrites: true })
+        {
+            LacksOwnStep = verdict.CopyOf(member, store) is { HasOwnSteps: false },
+        };
 
         bool HasOwnSteps(NodeId voter) => verdict.CopyOf(voter, store) is { HasOwnSteps: true };
 

@@ -74,6 +74,16 @@ public sealed class LeaderChoiceTests
     public void A_stalled_leader_gets_more_time_if_the_other_disks_are_slow() =>
         Assert.Equal(16, SecondsOf(new(Stalled, B with { Reach = All with { IsQuick = false } }, Reason.Stall), 0));
 
+    [Theory]
+    [InlineData(true, 16)]
+    [InlineData(false, 3)]
+    public void Slow_disks_protect_only_a_leader_that_has_reported_a_missing_step(bool hasReported, double seconds)
+    {
+        var leader = A with { Reach = new Reach { LacksOwnStep = hasReported } };
+        var slow = B with { Reach = All with { IsQuick = false } };
+        Assert.Equal(seconds, SecondsOf(new(leader, slow, Reason.Reach), changes: 0));
+    }
+
     [Fact]
     public void Only_a_better_voter_that_could_lead_gets_the_first_attempt()
     {

@@ -26,7 +26,7 @@ internal enum ClientAdvice
 /// Decides the <see cref="ClientAdvice"/> for this node (decision 0051). Each voter leads the commands of its own
 /// clients, so the <see cref="LeaderChoice"/> judges it as it would a leader.
 /// </summary>
-internal sealed class ClientService(StoreContext context)
+internal sealed class ClientService(StoreContext context, Func<RelayView> view)
 {
     /// <summary>It bridges the time to the next verdict of a peer, and the way of its notice.</summary>
     private static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
@@ -34,19 +34,31 @@ internal sealed class ClientService(StoreContext context)
     /// <summary>The reliefs of one round of verdicts arrive within this time.</summary>
     private static readonly TimeSpan RoundTime = Proof.StepTimeMax;
 
+    /// <summary>An overload follows the clients of Sentinel to the next member, and shows within this time.</summary>
+    private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(5);
+
     private readonly LateVoters _lateVoters = new(context);
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
 
     /// <summary>Without its clients the node looks sound, and they would come back at once.</summary>
     private readonly Backoff _backoff = new();
 
-    /// <summary>The first and the last relief; null after a long pause. The back-off holds while it is set.</summary>
-    private (Instant First, Instant Last)? _reliefs;
+    /// <summary>
+    /// Since when the other members have served without a wait, and the last relief. It is null after a long pause,
+    /// and the back-off holds while it is set.
+    /// </summary>
+    private (Instant TriedSince, Instant Last)? _reliefs;
     private MemberVerdict? _judged;
+
+    /// <summary>Whether that verdict shows a fault of this node that no load on its lines explains.</summary>
+    private bool _isFaulty;
     private volatile ClientAdvice _advice;
 
     /// <summary>Any thread may read it.</summary>
     public ClientAdvice Advice => _advice;
+
+    /// <summary>Whether this node still needs reliefs, although the others have managed its clients.</summary>
+    private bool HasLostTrial => _reliefs?.Last - _reliefs?.TriedSince >= (_isFaulty ? RoundTime : TrialTime);
 
     public void Look(Instant now, IProofSource proofs)
     {
@@ -63,14 +75,13 @@ internal sealed class ClientService(StoreContext context)
             _judged = verdict;
             Judge(_lateVoters.AddTo(now, verdict), self, configuration);
         }
-        FollowReliefs(now);
+        FollowReliefs(now, self);
         if (_reliefs is not null && TrafficWatch.NeedsVerdict(now, now, proofs))
         {
             proofs.Ask();
         }
-        // An overload follows the clients of Sentinel to the next member, so it causes no second round of reliefs.
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : _reliefs?.Last - _reliefs?.First >= RoundTime || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : HasLostTrial || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _backoff.HoldsUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
@@ -85,6 +96,7 @@ internal sealed class ClientService(StoreContext context)
                 voter, HasStalled: false, Reach.Of(voter, verdict, configuration.Voters, store), Standing: default,
                 IsFit: true)),
         ];
+        _isFaulty = Array.Find(voters, voter => voter.Id == self).Reach is { LacksOwnStep: true } or { Blocked: > 0 };
         // A register needs only a majority. A relieved node has no clients that could wait, so it counts as waiting.
         foreach (var voter in voters.Where(static voter => !voter.Reach.IsMajority))
         {
@@ -98,11 +110,15 @@ internal sealed class ClientService(StoreContext context)
         }
     }
 
-    private void FollowReliefs(Instant now)
+    private void FollowReliefs(Instant now, NodeId self)
     {
         if (now - _reliefs?.Last >= ReliefHoldsFor)
         {
             _reliefs = null;
+        }
+        if (_reliefs is { } reliefs && !HasLostTrial && DoesAnotherWait(self))
+        {
+            _reliefs = reliefs with { TriedSince = now };
         }
         if (!context.Links.Proofs.TakeRelief())
         {
@@ -113,7 +129,11 @@ internal sealed class ClientService(StoreContext context)
             _backoff.Grow(now);
         }
         _backoff.Renew(now);
-        _reliefs = (_reliefs?.First ?? now, now);
-        Check.That(_reliefs.Value.First <= now && now + ReliefHoldsFor <= _backoff.HoldsUntil);
+        _reliefs = (_reliefs?.TriedSince ?? now, now);
+        Check.That(_reliefs.Value.TriedSince <= now && now + ReliefHoldsFor <= _backoff.HoldsUntil);
     }
+
+    /// <summary>A member that is relieved itself does not count, because it can share the fault of this node.</summary>
+    private bool DoesAnotherWait(NodeId self) => view().Members.Any(member => member.IsServing && member.Id != self
+        && context.Links.Proofs.Waits.ContainsKey((member.Id, StoreName.Registers.Number)));
 }

@@ -19,7 +19,7 @@ internal sealed class RelayHost : IDisposable
     public RelayHost(StoreContext context, IPeers links, Func<bool> isServing)
     {
         var board = context.Board;
-        Clients = new ClientService(context);
+        Clients = new ClientService(context, () => Relay!.View);
         _thread = context.Machine.CreateActor("relay", now => Relay!.Turn(now), context.Fault.ActorFailed);
         Links = new RelayLinks(
             links, _thread.Wake,
