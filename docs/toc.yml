@@ -100,6 +100,7 @@
     items:
     - href: internals/algorithms/practical-paxos.md
     - href: internals/algorithms/leadership.md
+    - href: internals/algorithms/choice-of-the-leader.md
     - href: internals/algorithms/flexible-quorums.md
     - href: internals/algorithms/founding-and-directories-that-went-back-in-time.md
     - href: internals/algorithms/changing-the-members.md
@@ -156,7 +157,7 @@
     - href: decisions/0076-the-work-of-one-request-is-bounded.md
     - href: decisions/0087-founding-is-an-act-and-alone-is-a-choice.md
     - href: decisions/0088-numbers-keep-growing-after-a-restore-or-a-recovery.md
-    - href: decisions/0090-a-stalled-leader-steps-aside.md
+    - href: decisions/0090-four-rules-choose-the-leader.md
     - href: decisions/0092-new-certificates-are-checked-before-their-use.md
     - href: decisions/0100-long-registers-change-by-patches.md
     - href: decisions/0110-operators-reach-rows-through-the-application.md

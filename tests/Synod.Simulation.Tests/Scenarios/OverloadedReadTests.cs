@@ -14,13 +14,14 @@ public sealed class OverloadedReadTests
 {
     private const int Seconds = 36;
 
-    /// <summary>A follower that needs its whole line for new decrees never catches up, so a majority must do.</summary>
+    /// <summary>A follower that needs its whole line for new decrees never catches up, so it answers no read.</summary>
     [Theory]
-    [InlineData(180_000, false)]
-    [InlineData(360_000, false)]
-    [InlineData(170_000, true)]
-    [InlineData(360_000, true)]
-    public void Reads_go_on_when_the_leadership_moves_over_full_lines(int bytes, bool doAllWrite) =>
+    [InlineData(180_000, false, 2, 0)]
+    [InlineData(360_000, false, 2, 0)]
+    [InlineData(170_000, true, 3, 0)]
+    [InlineData(360_000, true, 2, 2)] // Reads wait for the inherited slots, which fill the lines for two seconds.
+    public void Reads_go_on_when_the_leadership_moves_over_full_lines(
+        int bytes, bool doAllWrite, int readersMin, int badSecondsMax) =>
         Run(async cluster =>
         {
             var elections = cluster.Elections;
@@ -34,12 +35,12 @@ public sealed class OverloadedReadTests
                 var reads = cluster.Members.ConvertAll(Read.Begin);
                 var entry = doAllWrite ? cluster.Members[second % 3] : follower;
                 await cluster.LoadAsync(() => entry, StoreName.Keys, bytes, seconds: 1);
-                badSeconds += second > 0 && earlier.Count(static read => read.IsAnswered) < 2 ? 1 : 0;
+                badSeconds += second > 0 && earlier.Count(static read => read.IsAnswered) < readersMin ? 1 : 0;
                 earlier = reads;
             }
 
             Assert.Equal(elections + 2, cluster.Elections);
-            Assert.InRange(badSeconds, 0, 1);
+            Assert.InRange(badSeconds, 0, badSecondsMax);
         });
 
     private sealed class Read() : QueryRequest(linearizable: true)

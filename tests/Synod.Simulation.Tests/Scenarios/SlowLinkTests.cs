@@ -216,6 +216,8 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
             Assert.True(await cluster.WriteAsync(cluster.Leader, Megabyte));
         }
         Assert.InRange(meter.Seconds(), 0, 1);
+        // A write that waited from now on would move the leader, and the new one would send the rest again.
+        await cluster.World.Routines.DelayAsync(6000);
         Assert.True(await cluster.WriteAsync(far, 100));
         Assert.InRange(meter.Bytes() / (2 * 10 * Megabyte), 0.9, 1.05);
     });
