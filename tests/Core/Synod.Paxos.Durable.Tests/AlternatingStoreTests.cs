@@ -234,6 +234,54 @@ public class AlternatingStoreTests
         }).Check(Config.QuickThrowOnFailure);
 
     [Fact]
+    public void A_state_above_the_limit_is_refused_and_the_store_stays_usable()
+    {
+        var store = Open(NewMedium());
+        Assert.Throws<ArgumentOutOfRangeException>(() => store.Save(new byte[StateRecord.StateBytesMax + 1]));
+        store.Save(Bytes("initial"));
+        Assert.Equal("initial", TextOf(store));
+    }
+
+    [Fact]
+    public void The_buffer_of_a_saved_state_can_be_reused()
+    {
+        var store = Open(NewMedium());
+        var buffer = "initial"u8.ToArray();
+        store.Save(buffer);
+        Array.Clear(buffer);
+        Assert.Equal("initial", TextOf(store));
+    }
+
+    [Fact]
+    public void A_save_after_a_failed_one_names_the_failure()
+    {
+        var disk = NewMedium().Open();
+        var store = new AlternatingStore(disk, "paxos");
+        disk.FaultOf = static _ => DiskFault.NoSpace;
+        var first = Assert.Throws<DirectoryRefusedException>(() => store.Save(Bytes("initial")));
+        Assert.Equal(first.Message, Assert.Throws<DirectoryRefusedException>(() => store.Save(Bytes("next"))).Message);
+    }
+
+    [Fact]
+    public void Two_stores_on_one_disk_keep_two_files_each()
+    {
+        var medium = NewMedium();
+        var disk = medium.Open();
+        disk.CompletesByHand = true;
+        AlternatingStore[] stores = [new(disk, "a"), new(disk, "b")];
+        stores[0].Save(Bytes("initial"), () => disk.CompleteOne());
+        for (var i = 0; i < 20; i++)
+        {
+            stores[i % 2].Save(Bytes($"{i}"), () => disk.CompleteOne());
+            while (disk.CompleteOne())
+            {
+                // The background thread of a real disk is quicker than the next save.
+            }
+        }
+        Assert.Equal(4, medium.Names.Count);
+    }
+
+    [Fact]
     public void On_a_real_disk_it_is_the_same()
     {
         var path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());

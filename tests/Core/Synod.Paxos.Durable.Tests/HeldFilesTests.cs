@@ -48,7 +48,7 @@ public sealed class HeldFilesTests : IDisposable
     [Theory]
     [InlineData(DiskOperation.ReplaceWhole)]
     [InlineData(DiskOperation.Delete)]
-    public void A_disk_outlasts_a_program_that_reads_its_file(DiskOperation operation)
+    internal void A_disk_outlasts_a_program_that_reads_its_file(DiskOperation operation)
     {
         using var directory = new LockedDirectory(_path);
         var (disk, file) = (directory.OpenDisk(), Path.Combine(_path, "a"));

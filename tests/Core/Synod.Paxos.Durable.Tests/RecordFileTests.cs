@@ -164,6 +164,32 @@ public sealed class RecordFileTests
         }
     }
 
+    [Fact]
+    public void A_disposed_store_says_so()
+    {
+        var store = Open(batches: 1);
+        store.Dispose();
+        Assert.Throws<ObjectDisposedException>(store.Load);
+        Assert.Throws<ObjectDisposedException>(() => store.Append(Batches[0]));
+    }
+
+    [Fact]
+    public void A_store_deletes_no_file_of_the_user()
+    {
+        var directory = Directory.CreateTempSubdirectory("synod-records-");
+        try
+        {
+            var notes = Path.Combine(directory.FullName, "notes.new");
+            File.WriteAllText(notes, "keep");
+            new RecordFile(directory.FullName).Dispose();
+            Assert.True(File.Exists(notes));
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
     private static byte[] RecordOf(byte filling, int length) => [.. Enumerable.Repeat(filling, length)];
 
     private static List<byte[]> RecordsOf(int batches) => [.. Batches.Take(batches).SelectMany(static batch => batch)];

@@ -8,7 +8,7 @@ namespace Synod.Storage.Disks;
 
 /// <summary>
 /// An actor's handle on a directory of the real file system. Most requests run on the owner's thread, within
-/// <see cref="Submit"/>: the journal's thread has nothing else to do, and a second thread would cost a thread switch
+/// <c>Submit</c>: the journal's thread has nothing else to do, and a second thread would cost a thread switch
 /// per sync. Requests that can take long run on background threads.
 /// </summary>
 /// <remarks>
@@ -109,8 +109,11 @@ public abstract class FileDisk : IDisk, IDisposable
         return true;
     }
 
-    /// <inheritdoc/>
-    public void Submit(in DiskRequest request)
+    void IDisk.Submit(in DiskRequest request) => Submit(request);
+
+    bool IDisk.TryTakeCompletion(out DiskCompletion completion) => TryTakeCompletion(out completion);
+
+    internal void Submit(in DiskRequest request)
     {
         Check.That(!_disposed);
         if (request.Operation == DiskOperation.CreateZeroFilled)
@@ -128,8 +131,7 @@ public abstract class FileDisk : IDisk, IDisposable
         CarryOut(request);
     }
 
-    /// <inheritdoc/>
-    public bool TryTakeCompletion(out DiskCompletion completion) => _done.TryDequeue(out completion);
+    internal bool TryTakeCompletion(out DiskCompletion completion) => _done.TryDequeue(out completion);
 
     /// <summary>Closes all files. Cancels the creation of zero-filled files and completes all other requests.</summary>
     public void Dispose()

@@ -1,7 +1,7 @@
 namespace Synod.Storage.Disks;
 
 /// <summary>An operation of an <see cref="IDisk"/>.</summary>
-public enum DiskOperation
+internal enum DiskOperation
 {
     /// <summary>
     /// Create a file of <see cref="DiskRequest.Length"/> zero bytes and sync the file and its directory. All bytes are
@@ -52,7 +52,7 @@ public enum DiskOperation
 /// The length of the file to create, in bytes. For <see cref="DiskOperation.WriteAndSync"/>, the number of unused bytes
 /// after the write, which the disk may overwrite with zeros.
 /// </param>
-public readonly record struct DiskRequest(
+internal readonly record struct DiskRequest(
     ulong Id, DiskOperation Operation, string Name, long Offset, ReadOnlyMemory<byte> Bytes, long Length);
 
 /// <summary>The completion of one request.</summary>
@@ -62,7 +62,7 @@ public readonly record struct DiskRequest(
 /// </param>
 /// <param name="OutOfSpace">Whether the error is a full disk.</param>
 /// <param name="Took">How long the operation took.</param>
-public readonly record struct DiskCompletion(ulong Id, string? Error, bool OutOfSpace, TimeSpan Took = default);
+internal readonly record struct DiskCompletion(ulong Id, string? Error, bool OutOfSpace, TimeSpan Took = default);
 
 /// <summary>
 /// One actor's handle on a data directory. Each actor opens its own. Requests run in order, except those that
@@ -73,7 +73,7 @@ public readonly record struct DiskCompletion(ulong Id, string? Error, bool OutOf
 /// A request can run within <see cref="Submit"/>, on the owner's thread, or later. Reads are for recovery and catch-up.
 /// They return the current content, synced or not.
 /// </remarks>
-public interface IDisk
+internal interface IDisk
 {
     /// <summary>
     /// File names, in ordinal order. A file that is listed when the disk is opened still exists after the next crash.

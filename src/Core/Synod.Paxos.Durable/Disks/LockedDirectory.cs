@@ -5,7 +5,7 @@ using Synod.Storage.Identity;
 namespace Synod.Storage.Disks;
 
 /// <summary>
-/// A data directory of the real file system, locked by this process. It opens an <see cref="IDisk"/> handle for each
+/// A data directory of the real file system, locked by this process. It opens a <see cref="FileDisk"/> handle for each
 /// actor that needs one.
 /// </summary>
 public sealed class LockedDirectory : IDataFiles
@@ -24,6 +24,12 @@ public sealed class LockedDirectory : IDataFiles
     /// </param>
     /// <exception cref="DirectoryRefusedException">Another process uses the directory, or it is not usable.</exception>
     public LockedDirectory(string path, bool portable = false)
+        : this(path, portable, ownFiles: "*")
+    {
+    }
+
+    /// <summary>Deletes only the temporary files of the names that match <paramref name="ownFiles"/>.</summary>
+    internal LockedDirectory(string path, bool portable, string ownFiles)
     {
         Path = System.IO.Path.GetFullPath(path);
         _portable = portable || !OperatingSystem.IsLinux();
@@ -31,7 +37,7 @@ public sealed class LockedDirectory : IDataFiles
         {
             MakeDirectory();
             _lock = Lock();
-            foreach (var temporary in Directory.EnumerateFiles(Path, "*" + FileDisk.TemporaryEnding))
+            foreach (var temporary in Directory.EnumerateFiles(Path, ownFiles + FileDisk.TemporaryEnding))
             {
                 HeldFiles.Delete(temporary);
             }

@@ -11,9 +11,8 @@ namespace Synod.Storage.Durable;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Each save creates a new file with its serial number in the name. The file exists completely or not at all
-/// (<see cref="DiskOperation.ReplaceWhole"/>). The oldest file is deleted only after the new one is durable. So no
-/// save, successful or failed, ever changes a good copy.
+/// Each save creates a new file with its serial number in the name. The file exists completely or not at all. The
+/// oldest file is deleted only after the new one is durable. So no save, successful or failed, changes a good copy.
 /// </para>
 /// <para>
 /// A crash never leaves a partial file, so a damaged file means that the medium changed bytes. If the newest file is
@@ -22,8 +21,7 @@ namespace Synod.Storage.Durable;
 /// does no harm.
 /// </para>
 /// <para>
-/// The owner calls <see cref="Turn"/> until a save is complete. After a failed save the store saves nothing more,
-/// because only a restart can find out what the medium contains.
+/// After a failed save the store saves nothing more, because only a restart can find out what the medium contains.
 /// </para>
 /// </remarks>
 public sealed class AlternatingStore
@@ -42,7 +40,12 @@ public sealed class AlternatingStore
     /// <exception cref="DirectoryRefusedException">
     /// The newest file is damaged, missing, or has an unknown format. The message contains the remedy.
     /// </exception>
-    public AlternatingStore(IDisk disk, string name)
+    public AlternatingStore(FileDisk disk, string name)
+        : this((IDisk)disk, name)
+    {
+    }
+
+    internal AlternatingStore(IDisk disk, string name)
     {
         _disk = disk;
         _prefix = name + "-";
@@ -63,19 +66,19 @@ public sealed class AlternatingStore
     public ReadOnlyMemory<byte>? State { get; private set; }
 
     /// <summary>The serial number of <see cref="State"/>; 0 before the first save.</summary>
-    public ulong Serial { get; private set; }
+    internal ulong Serial { get; private set; }
 
     /// <summary>Whether a save is in progress.</summary>
-    public bool IsSaving => _saveRequest != 0;
+    internal bool IsSaving => _saveRequest != 0;
 
     /// <summary>Why a save failed, or null. After a failure the store saves nothing more.</summary>
-    public string? Fault { get; private set; }
+    internal string? Fault { get; private set; }
 
-    /// <summary>Starts a save. There is one at a time.</summary>
+    /// <summary>Starts a save, which <see cref="Turn"/> completes. There is one at a time.</summary>
     /// <param name="state">
     /// At most <see cref="StateRecord.StateBytesMax"/> bytes. They must not change afterwards.
     /// </param>
-    public void BeginSave(ReadOnlyMemory<byte> state)
+    internal void BeginSave(ReadOnlyMemory<byte> state)
     {
         Check.That(!IsSaving && Fault is null);
         Check.That(state.Length <= StateRecord.StateBytesMax);
@@ -88,7 +91,7 @@ public sealed class AlternatingStore
 
     /// <summary>Processes completions of the disk.</summary>
     /// <returns>True if no save is in progress any more; see <see cref="Fault"/>.</returns>
-    public bool Turn()
+    internal bool Turn()
     {
         while (_disk.TryTakeCompletion(out var completion))
         {
@@ -117,22 +120,29 @@ public sealed class AlternatingStore
     }
 
     /// <summary>Saves, and returns when the state would survive a power failure.</summary>
-    /// <param name="state">As in <see cref="BeginSave"/>.</param>
-    /// <exception cref="DirectoryRefusedException">The disk failed.</exception>
-    public void Save(ReadOnlyMemory<byte> state) =>
-        Save(state, wait: static () => Thread.Sleep(1)); // The disk reports a completion only when it is polled.
+    /// <param name="state">At most 1 MiB. The bytes are copied.</param>
+    /// <exception cref="DirectoryRefusedException">The disk has failed, in this save or in an earlier one.</exception>
+    public void Save(ReadOnlyMemory<byte> state) => Save(state, wait: () => _disk.TryWait());
 
     /// <summary>Saves and waits until the save is complete.</summary>
-    /// <param name="state">As in <see cref="BeginSave"/>.</param>
+    /// <param name="state">At most 1 MiB. The bytes are copied.</param>
     /// <param name="wait">Called repeatedly until the disk has completed the request.</param>
-    /// <exception cref="DirectoryRefusedException">The disk failed.</exception>
+    /// <exception cref="DirectoryRefusedException">The disk has failed, in this save or in an earlier one.</exception>
     public void Save(ReadOnlyMemory<byte> state, Action wait)
     {
-        BeginSave(state);
-        while (!Turn())
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(state.Length, StateRecord.StateBytesMax);
+        ThrowIfFailed();
+        BeginSave(state.ToArray());
+        // No request stays open, because another store on the same disk would take its completion.
+        while (!Turn() || _deletion != 0)
         {
             wait();
         }
+        ThrowIfFailed();
+    }
+
+    private void ThrowIfFailed()
+    {
         if (Fault is not null)
         {
             throw new DirectoryRefusedException(Fault);

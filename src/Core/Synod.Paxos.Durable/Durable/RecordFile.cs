@@ -26,6 +26,7 @@ public sealed class RecordFile : IRecordStore, IDisposable
     private long _end;
     private int _nextMark;
     private string? _fault;
+    private bool _isDisposed;
 
     /// <summary>Opens the store. A new directory is an empty store.</summary>
     /// <param name="directory">A directory for this store alone. It is created if necessary.</param>
@@ -34,7 +35,7 @@ public sealed class RecordFile : IRecordStore, IDisposable
     /// </exception>
     public RecordFile(string directory)
     {
-        _directory = new LockedDirectory(directory);
+        _directory = new LockedDirectory(directory, portable: false, ownFiles: Name);
         try
         {
             _disk = _directory.OpenDisk();
@@ -103,7 +104,11 @@ public sealed class RecordFile : IRecordStore, IDisposable
     }
 
     /// <summary>Closes the file, and unlocks the directory.</summary>
-    public void Dispose() => _directory?.Dispose();
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _directory?.Dispose();
+    }
 
     private void Write(DiskOperation operation, long offset, byte[] bytes)
     {
@@ -120,6 +125,7 @@ public sealed class RecordFile : IRecordStore, IDisposable
 
     private void ThrowIfFailed()
     {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_fault is not null)
         {
             throw new DirectoryRefusedException(_fault);
