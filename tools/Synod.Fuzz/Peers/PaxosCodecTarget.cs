@@ -26,7 +26,7 @@ internal sealed class PaxosCodecTarget : FuzzTarget
             new Prepare(ballot), new Accepted(node, ballot, decree.Value),
             new AcceptorState(ballot, ballot, decree.Value), (new Log.Sender(node, 1, 1), page),
             new Log.StateRecord(Log.StateRecordKind.Accepted, ballot, slot, decree),
-            new Addressed(7, node, node, new SnapshotPiece(new SnapshotId(slot, 2, 3), 0, decree.Value)),
+            new Addressed(7, node, node, 4, 5, new SnapshotPiece(new SnapshotId(slot, 2, 3), 0, decree.Value)),
             new MarkedValue([ballot], decree.Value),
         ];
         return items.Select(static item => PaxosCodec.Encode(item)[..^sizeof(uint)]);

@@ -171,7 +171,7 @@ internal sealed class DriverHost : ITransport
             }
             Stop(TimeSpan.FromMilliseconds(_world.Chance.Below(200)));
         }
-        catch (Exception e) when (e is DirectoryRefusedException or FormatException)
+        catch (Exception e) when (e is DirectoryRefusedException or FormatException or InvalidOperationException)
         {
             _world.Verdicts.Add("store", $"{Self} finds damage that no fault has caused: {e.Message}");
             _driver = null;

@@ -113,12 +113,14 @@ internal static class Layouts
     [
         .. SnapshotMessages,
         For<Addressed>(92, (f, m) => new(
-            f.Of(m.Cluster), f.Of(m.From), f.Of(m.To), f.OneOf(DriverMessages, m.Message))),
+            f.Of(m.Cluster), f.Of(m.From), f.Of(m.To), f.Of(m.SenderWrites), f.Of(m.ReceiverWrites),
+            f.OneOf(DriverMessages, m.Message))),
         For<Identity>(93, (f, m) => new(f.Of(m.ClusterName), f.Of(m.Self), f.Of(m.Configuration))),
         For<Started>(94, (f, m) => new(f.Of(m.Life))),
         For<NumberedCommand>(95, (f, m) => new(
             f.Of(m.Node), f.Of(m.Life), f.Of(m.Sequence), f.Of(m.AnsweredBelow), f.Of(m.Command))),
         For<MarkedValue>(96, (f, m) => new(f.List(m.Marks, f.Of), f.Of(m.Value))),
+        For<WriteCounts>(97, (f, m) => new(f.List(m.Counts, f.Of))),
     ];
 
     public static Layout[] All { get; } =

@@ -29,7 +29,6 @@ public abstract class Driver
     private readonly ITransport _transport;
     private readonly OpenRequests _requests = new();
     private readonly TurnClock _clock = new();
-    private volatile Exception? _failure;
     private bool _isInTurn;
 
     private protected Driver(IRecordStore store, ITransport transport, DriverOptions? options)
@@ -40,7 +39,7 @@ public abstract class Driver
         Options.Validate();
         _transport = transport;
         Store = new MemberStore(store, Options);
-        Links = new PeerLinks(transport, Store.Identity, Cluster);
+        Links = new PeerLinks(transport, Store.Identity, Cluster, Store.Writes);
     }
 
     /// <summary>This member.</summary>
@@ -62,7 +61,8 @@ public abstract class Driver
 
     /// <summary>
     /// Makes an empty store that of a member. Call it once for each member of a new cluster, and never at an ordinary
-    /// start: a member that has lost its store would vote as if it had promised nothing.
+    /// start: a member that has lost its store would vote as if it had promised nothing. It stops only when it
+    /// hears from a peer that remembers it.
     /// </summary>
     /// <param name="store">The empty store.</param>
     /// <param name="name">The name of the cluster. Its members drop the frames of clusters with other names.</param>
@@ -85,24 +85,25 @@ public abstract class Driver
     /// <param name="clock">The reading of a monotonic clock, such as the <c>Elapsed</c> of a <c>Stopwatch</c>.</param>
     /// <returns>How long the host may wait for a frame before the next turn; at most 10 ms.</returns>
     /// <exception cref="InvalidOperationException">
-    /// The driver has stopped, another turn is running, or the clock does not advance.
+    /// The driver has stopped, another turn is running, the clock does not advance, or the store is outdated or has
+    /// another driver.
     /// </exception>
     public TimeSpan Turn(TimeSpan clock)
     {
-        ThrowIfStopped();
+        _requests.ThrowIfStopped();
         if (Interlocked.Exchange(ref _isInTurn, true))
         {
             throw new InvalidOperationException("A turn is already running. Call Turn from one loop only.");
         }
         try
         {
+            Store.RequireOwnership();
             _clock.Advance(clock);
             return RunTurn() ? TimeSpan.Zero : WaitMax;
         }
         catch (Exception e)
         {
-            _failure = e;
-            var later = _requests.FailAll($"The member has stopped: {e.Message}");
+            var later = _requests.Stop(e);
             if (later.Count > 0)
             {
                 throw new AggregateException([e, .. later]);
@@ -119,9 +120,7 @@ public abstract class Driver
     private protected void Submit(Action<Request> begin, Action<Outcome> ended)
     {
         ArgumentNullException.ThrowIfNull(ended);
-        ThrowIfStopped();
         _requests.Add(begin, ended);
-        ThrowIfStopped(); // The last turn may have ended all requests just before this one was added.
     }
 
     private protected void Report(string line) => Options.Report?.Invoke(line);
@@ -170,13 +169,5 @@ public abstract class Driver
         return silent.Count > 0
             ? $"The request has timed out. No frames arrive from {string.Join(", ", silent)}."
             : "The request has timed out, although frames arrive from all members.";
-    }
-
-    private void ThrowIfStopped()
-    {
-        if (_failure is { } failure)
-        {
-            throw new InvalidOperationException("The member has stopped. Reopen its store for a new driver.", failure);
-        }
     }
 }

@@ -6,8 +6,15 @@ internal readonly record struct Identity(Value ClusterName, NodeId Self, Value C
 /// <summary>The record of a start. A life is the time until the next start; lives are numbered from 1.</summary>
 internal readonly record struct Started(ulong Life);
 
-/// <summary>A message on the network. <paramref name="Cluster"/> is a hash of its name and its members.</summary>
-internal readonly record struct Addressed(ulong Cluster, NodeId From, NodeId To, object Message);
+/// <summary>The record of a <see cref="WriteLedger"/>, in the order of the members.</summary>
+internal readonly record struct WriteCounts(IReadOnlyList<ulong>? Counts);
+
+/// <summary>
+/// A message on the network. <paramref name="Cluster"/> is a hash of its name and its members. The counts of writes
+/// are from the sender's <see cref="WriteLedger"/>.
+/// </summary>
+internal readonly record struct Addressed(
+    ulong Cluster, NodeId From, NodeId To, ulong SenderWrites, ulong ReceiverWrites, object Message);
 
 /// <summary>A command in the log, with the numbers by which the replicas recognize a second copy of it.</summary>
 internal readonly record struct NumberedCommand(

@@ -1,8 +1,13 @@
+using System.Runtime.CompilerServices;
+
 namespace Synod.Paxos.Drivers;
 
 /// <summary>A driver's store: the member's identity, the number of its life, and the algorithm's records.</summary>
 internal sealed class MemberStore
 {
+    /// <summary>The latest driver of each store. A file lock cannot tell two users of one object apart.</summary>
+    private static readonly ConditionalWeakTable<IRecordStore, MemberStore> Owners = [];
+
     private readonly IRecordStore _store;
     private readonly int _snapshotAfterBytes;
     private List<object> _recovered;
@@ -14,6 +19,7 @@ internal sealed class MemberStore
     {
         _store = store;
         _snapshotAfterBytes = options.SnapshotAfterBytes;
+        Owners.AddOrUpdate(store, this);
         var frames = store.Load();
         if (frames.Count == 0)
         {
@@ -26,8 +32,10 @@ internal sealed class MemberStore
         _recovered = [.. frames.Skip(1).Select(static frame => PaxosCodec.Decode(frame))];
         _appendedBytes = LengthOf(frames);
         Life = _recovered.OfType<Started>().LastOrDefault().Life + 1;
-        _recovered.RemoveAll(static record => record is Started);
-        Append([new Started(Life)]);
+        Writes = new WriteLedger(Identity.Self, Cluster, _recovered.OfType<WriteCounts>().LastOrDefault());
+        _recovered.RemoveAll(static record => record is Started or WriteCounts);
+        // A start counts as no write. Otherwise an outdated store would pass after enough restarts.
+        AppendUncounted([new Started(Life)]);
     }
 
     public Identity Identity { get; }
@@ -36,6 +44,8 @@ internal sealed class MemberStore
 
     /// <summary>No earlier process has had this number. So late messages of such a process are recognized.</summary>
     public ulong Life { get; }
+
+    public WriteLedger Writes { get; }
 
     /// <summary>The new records must outweigh the last snapshot, so that a large state is written rarely.</summary>
     public bool IsSnapshotDue => _appendedBytes >= Math.Max(_snapshotAfterBytes, _snapshotBytes);
@@ -66,19 +76,30 @@ internal sealed class MemberStore
         return records;
     }
 
-    public void Append(IEnumerable<object> records)
+    public void RequireOwnership()
+    {
+        if (Owners.TryGetValue(_store, out var owner) && owner != this)
+        {
+            throw new InvalidOperationException("Another driver has started on this store. Each needs its own store.");
+        }
+    }
+
+    public void Append(IEnumerable<object> records) => AppendUncounted([Writes.CountWrite(), .. records]);
+
+    public void Replace(IEnumerable<object> records)
+    {
+        object[] all = [Identity, new Started(Life), Writes.CountWrite(), .. records];
+        byte[][] frames = [.. all.Select(PaxosCodec.Encode)];
+        _store.Replace(frames);
+        _snapshotBytes = LengthOf(frames);
+        _appendedBytes = 0;
+    }
+
+    private void AppendUncounted(object[] records)
     {
         byte[][] frames = [.. records.Select(PaxosCodec.Encode)];
         _store.Append(frames);
         _appendedBytes += LengthOf(frames);
-    }
-
-    public void Replace(IEnumerable<object> records)
-    {
-        byte[][] frames = [.. records.Prepend(new Started(Life)).Prepend(Identity).Select(PaxosCodec.Encode)];
-        _store.Replace(frames);
-        _snapshotBytes = LengthOf(frames);
-        _appendedBytes = 0;
     }
 
     private static long LengthOf(IEnumerable<byte[]> frames) => frames.Sum(static frame => (long)frame.Length);

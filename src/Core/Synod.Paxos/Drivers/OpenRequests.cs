@@ -2,17 +2,36 @@ using System.Collections.Concurrent;
 
 namespace Synod.Paxos.Drivers;
 
-/// <summary>Takes requests from any thread, and ends each one at its deadline unless the driver was quicker.</summary>
+/// <summary>
+/// Takes requests from any thread, and ends each one at its deadline unless the driver was quicker. A request is either
+/// refused with an exception, or gets an outcome.
+/// </summary>
 internal sealed class OpenRequests
 {
-    private readonly ConcurrentQueue<(Request Request, Action<Request> Begin)> _arrived = new();
+    private sealed class Arrival(Request request, Action<Request> begin)
+    {
+        private bool _isTaken;
+
+        public Request Request => request;
+
+        public Action<Request> Begin => begin;
+
+        /// <summary>Only one thread succeeds: that of the turn, or that of the caller after a stop.</summary>
+        public bool TryTake() => !Interlocked.Exchange(ref _isTaken, true);
+    }
+
+    private readonly ConcurrentQueue<Arrival> _arrived = new();
     private readonly Queue<Request> _begun = new();
     private int _count;
+    private Exception? _failure;
 
     public bool HasArrivals => !_arrived.IsEmpty;
 
+    private bool IsStopped => Volatile.Read(ref _failure) is not null;
+
     public void Add(Action<Request> begin, Action<Outcome> ended)
     {
+        ThrowIfStopped();
         if (Interlocked.Increment(ref _count) > Driver.RequestsMax)
         {
             Interlocked.Decrement(ref _count);
@@ -24,12 +43,18 @@ internal sealed class OpenRequests
             Interlocked.Decrement(ref _count);
             ended(outcome);
         });
-        _arrived.Enqueue((request, begin));
+        var arrival = new Arrival(request, begin);
+        _arrived.Enqueue(arrival);
+        // The last turn may have ended all requests just before this one was added.
+        if (IsStopped && arrival.TryTake())
+        {
+            ThrowIfStopped();
+        }
     }
 
     public void BeginArrivals(Instant deadline)
     {
-        for (var left = _arrived.Count; left > 0 && _arrived.TryDequeue(out var arrival); left--)
+        for (var left = _arrived.Count; left > 0 && TakeArrival() is { } arrival; left--)
         {
             arrival.Request.Deadline = deadline;
             _begun.Enqueue(arrival.Request);
@@ -49,11 +74,12 @@ internal sealed class OpenRequests
         }
     }
 
-    /// <summary>Ends all requests, even if their callbacks throw. A callback that tries again does so.</summary>
-    /// <returns>The exceptions of the callbacks.</returns>
-    public List<Exception> FailAll(string reason)
+    /// <summary>Refuses new requests, and ends all open ones, even if their callbacks throw.</summary>
+    /// <returns>The exceptions of the callbacks. A callback that makes a new request throws one.</returns>
+    public List<Exception> Stop(Exception failure)
     {
-        while (_arrived.TryDequeue(out var arrival))
+        Interlocked.Exchange(ref _failure, failure);
+        while (TakeArrival() is { } arrival)
         {
             _begun.Enqueue(arrival.Request);
         }
@@ -62,7 +88,7 @@ internal sealed class OpenRequests
         {
             try
             {
-                request.Fail(reason);
+                request.Fail($"The member has stopped: {failure.Message}");
             }
             catch (Exception e)
             {
@@ -70,5 +96,25 @@ internal sealed class OpenRequests
             }
         }
         return thrown;
+    }
+
+    public void ThrowIfStopped()
+    {
+        if (IsStopped)
+        {
+            throw new InvalidOperationException("The member has stopped. Reopen its store for a new driver.", _failure);
+        }
+    }
+
+    private Arrival? TakeArrival()
+    {
+        while (_arrived.TryDequeue(out var arrival))
+        {
+            if (arrival.TryTake())
+            {
+                return arrival;
+            }
+        }
+        return null;
     }
 }

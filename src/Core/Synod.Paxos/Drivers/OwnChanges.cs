@@ -17,6 +17,9 @@ internal sealed class OwnChanges(NodeId self, Configuration cluster, DriverOptio
     private readonly SortedDictionary<Ballot, Value> _computed = [];
     private Value _result;
     private Instant _prepareAt;
+
+    /// <summary>The end of the wait for another member's attempt, or null. A wait can outlast a request.</summary>
+    private Instant? _makesWayUntil;
     private object? _lastSent;
     private Instant _repeatAt;
 
@@ -49,7 +52,7 @@ internal sealed class OwnChanges(NodeId self, Configuration cluster, DriverOptio
     }
 
     /// <summary>Begins the next attempt when it is due, or repeats the message of the present one.</summary>
-    public void Continue(Instant now, Ballot promised)
+    public void Continue(Instant now, RegisterState acceptor)
     {
         while (_queue.TryPeek(out var first) && first.Request.HasEnded)
         {
@@ -64,15 +67,40 @@ internal sealed class OwnChanges(NodeId self, Configuration cluster, DriverOptio
         }
         if (now >= _prepareAt)
         {
-            _prepareAt = Instant.Never;
-            var ballot = Ballot.Max(promised, _proposer.HighestRefusal).NextFor(self, Configuration.FirstIncarnation);
-            Send(now, _proposer.Prepare(ballot));
+            PrepareOrMakeWay(now, acceptor);
         }
         else if (now >= _repeatAt)
         {
             Send(now, _lastSent!);
         }
     }
+
+    /// <summary>
+    /// Lets another member finish the attempt that it has begun. The back-off alone favours the last winner, whose
+    /// window is the smallest, so a busy member would starve the others.
+    /// </summary>
+    private void PrepareOrMakeWay(Instant now, RegisterState acceptor)
+    {
+        if (acceptor.Promised.Node != self && acceptor.Promised > acceptor.AcceptedBallot)
+        {
+            _makesWayUntil ??= now + options.RepeatInterval;
+            if (now < _makesWayUntil)
+            {
+                return;
+            }
+        }
+        var ballot = NextAfter(Ballot.Max(acceptor.Promised, _proposer.HighestRefusal));
+        if (_makesWayUntil is not null)
+        {
+            // The other member may begin its next request at the same time, and could win each tie.
+            ballot = NextAfter(ballot);
+        }
+        _makesWayUntil = null;
+        _prepareAt = Instant.Never;
+        Send(now, _proposer.Prepare(ballot));
+    }
+
+    private Ballot NextAfter(Ballot ballot) => ballot.NextFor(self, Configuration.FirstIncarnation);
 
     private void Propose(Instant now, Request request, Func<Value, Value>? change)
     {

@@ -1,19 +1,21 @@
 namespace Synod.Paxos.Drivers;
 
 /// <summary>Addresses the messages of a driver, and admits only frames that a peer has sent to this member.</summary>
-internal sealed class PeerLinks(ITransport transport, Identity identity, Configuration cluster)
+internal sealed class PeerLinks(ITransport transport, Identity identity, Configuration cluster, WriteLedger writes)
 {
     private readonly ulong _cluster = Fnv1a.Of(PaxosCodec.Encode(identity with { Self = NodeId.None }));
     private readonly Instant?[] _heardAt = new Instant?[cluster.Members.Count];
 
     public void Send(NodeId receiver, object message)
     {
-        var frame = PaxosCodec.Encode(new Addressed(_cluster, identity.Self, receiver, message));
+        var self = identity.Self;
+        var frame = PaxosCodec.Encode(new Addressed(_cluster, self, receiver, writes[self], writes[receiver], message));
         Check.That(frame.Length <= ITransport.FrameBytesMax);
         transport.Send(receiver, frame);
     }
 
     /// <exception cref="FormatException">The frame is damaged, or is not from a peer to this member.</exception>
+    /// <exception cref="InvalidOperationException">The frame shows that this member's store is outdated.</exception>
     public Addressed Admit(byte[] frame, Instant now)
     {
         if (frame.Length > ITransport.FrameBytesMax)
@@ -30,6 +32,7 @@ internal sealed class PeerLinks(ITransport transport, Identity identity, Configu
         {
             throw new FormatException($"It goes from {addressed.From} to {addressed.To}, but this is {identity.Self}.");
         }
+        writes.Hear(addressed);
         _heardAt[place] = now;
         return addressed;
     }

@@ -26,12 +26,12 @@ public sealed class ReplicatedLog : Driver
     private readonly SnapshotDownload _download;
 
     /// <summary>The snapshot in the store. The replica has all later decrees in memory.</summary>
-    private Snapshot? _snapshot;
+    private Snapshot _snapshot;
 
     /// <summary>Starts the member that a store belongs to, and brings the machine to the stored state.</summary>
     /// <param name="store">A store that <see cref="Driver.Format"/> has prepared.</param>
     /// <param name="transport">The connection to the other members.</param>
-    /// <param name="machine">A machine in its empty state.</param>
+    /// <param name="machine">At the first start it must be empty. Later starts replace its state.</param>
     /// <param name="options">Null for the defaults.</param>
     /// <exception cref="InvalidOperationException">The store is empty, or belongs to a register.</exception>
     /// <exception cref="FormatException">A record is damaged, missing, or from a later release.</exception>
@@ -45,7 +45,7 @@ public sealed class ReplicatedLog : Driver
         _reads = new OwnReads(_replica, _output, Store.Life);
         _uploads = new SnapshotUploads(Links, Options);
         _download = new SnapshotDownload(Links, Options);
-        Recover();
+        _snapshot = Recover();
     }
 
     /// <summary>The leader, as this member believes, or <see cref="NodeId.None"/>. Read it between turns.</summary>
@@ -55,13 +55,14 @@ public sealed class ReplicatedLog : Driver
     /// Has every member apply a command, at most once. Any member can propose. Requests that are open at the same time
     /// take effect in any order.
     /// </summary>
-    /// <param name="command">At most <see cref="Driver.ValueBytesMax"/> bytes, which must not change any more.</param>
+    /// <param name="command">At most <see cref="Driver.ValueBytesMax"/> bytes. They are copied.</param>
     /// <param name="ended">Is called once, with the result of <see cref="IStateMachine.Apply"/> or a failure.</param>
     /// <exception cref="InvalidOperationException">Too many requests are open, or the driver has stopped.</exception>
     public void Propose(Value command, Action<Outcome> ended)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(command.Length, ValueBytesMax);
-        Submit(request => _commands.Add(request, command), ended);
+        var copy = new Value(command.Bytes.ToArray());
+        Submit(request => _commands.Add(request, copy), ended);
     }
 
     /// <summary>Reads the machine when it has every command that was done before this call, on any member.</summary>
@@ -76,6 +77,7 @@ public sealed class ReplicatedLog : Driver
 
     private protected override void Step(NodeId sender, object message)
     {
+        ContentChecks.OfLog(message);
         switch (message)
         {
             case PieceRequest request:
@@ -86,10 +88,6 @@ public sealed class ReplicatedLog : Driver
                 return;
             case Registers.Prepare or Registers.Accept or Registers.Reply:
                 throw new FormatException("Its sender runs a register, but this member runs a log.");
-            case Forward forward:
-                // Once chosen, an unreadable command would stop every member.
-                PaxosCodec.Decode<NumberedCommand>(forward.Command.Span);
-                break;
         }
         var from = new Sender(sender, Cluster.IncarnationOf(sender), Cluster.Number);
         ReplicaMessages.Step(_replica, Now, from, message, _output);
@@ -124,19 +122,22 @@ public sealed class ReplicatedLog : Driver
         LogTailBytesMax = long.MaxValue,
     };
 
-    private void Recover()
+    private Snapshot Recover()
     {
         var records = Store.TakeRecovered();
-        _snapshot = Snapshot.Join(records.OfType<SnapshotPiece>());
-        if (_snapshot is { Slot.Number: > 0 })
+        if (records.Find(static record => record is not (SnapshotPiece or StateRecord)) is { } foreign)
         {
-            _state.Restore(_snapshot);
-            _replica.RecoverSnapshot(_snapshot.Slot);
+            throw MemberStore.Unexpected(foreign);
+        }
+        var snapshot = Snapshot.Join(records.OfType<SnapshotPiece>()) ?? StoreEmptyState();
+        _state.Restore(snapshot);
+        if (snapshot.Slot > Slot.Zero)
+        {
+            _replica.RecoverSnapshot(snapshot.Slot);
         }
         var number = 0UL;
-        foreach (var record in records.Where(static record => record is not SnapshotPiece))
+        foreach (var state in records.OfType<StateRecord>())
         {
-            var state = record as StateRecord? ?? throw MemberStore.Unexpected(record);
             number++;
             _replica.Recover(state, number, _output);
             if (state.Kind is StateRecordKind.ChosenUpTo or StateRecordKind.Jumped && _replica.ChosenUpTo < state.Slot)
@@ -148,6 +149,15 @@ public sealed class ReplicatedLog : Driver
             _output.Clear();
         }
         _output.ContinueAfter(number);
+        return snapshot;
+    }
+
+    /// <summary>Otherwise a later start on a used machine would apply the stored commands a second time.</summary>
+    private Snapshot StoreEmptyState()
+    {
+        var empty = _state.Save();
+        Store.Append(empty.Pieces().Cast<object>());
+        return empty;
     }
 
     private bool TryInstall()
@@ -184,7 +194,8 @@ public sealed class ReplicatedLog : Driver
         }
         Send(outgoing => outgoing.AfterRecord > persisted);
 
-        _output.JournalReads.ForEach(read => _uploads.Offer(Now, read.To, _snapshot!));
+        _output.JournalReads.ForEach(read => _uploads.Offer(Now, read.To, _snapshot));
+        _uploads.Send();
         _output.Events.ForEach(happened => Report(Describe(happened)));
         _output.Clear();
         return hasRecords;
@@ -214,7 +225,7 @@ public sealed class ReplicatedLog : Driver
     private void StoreSnapshot()
     {
         Check.That(_state.Slot == _replica.ChosenUpTo);
-        var previous = _snapshot?.Slot ?? Slot.Zero;
+        var previous = _snapshot.Slot;
         _snapshot = _state.Save();
         Store.Replace([.. _snapshot.Pieces(), .. _replica.RecordsAfterChosen()]);
         // The decrees since the previous snapshot stay, so that a peer that is a little behind needs no snapshot.

@@ -53,15 +53,17 @@ public sealed class ReplicatedRegister : Driver
 
     private protected override void Step(NodeId sender, object message)
     {
+        ContentChecks.OfRegister(message);
         switch (message)
         {
             case Prepare prepare when prepare.Ballot.Node == sender && IsWithinReach(prepare.Ballot):
                 Answer(sender, prepare);
                 break;
             case Accept accept when accept.Ballot.Node == sender && IsWithinReach(accept.Ballot) && accept.Next.IsNone:
-                PaxosCodec.Decode<MarkedValue>(accept.Value.Span); // An unreadable value would stop every member.
                 Answer(sender, accept);
                 break;
+            case Reply reply when reply.AcceptedBallot == reply.Ballot:
+                break; // It answers a copy of a Prepare that has arrived after the Accept.
             case Reply reply when reply.From == sender && IsWithinReach(reply.Promised):
                 _replies.Enqueue(reply);
                 break;
@@ -76,7 +78,7 @@ public sealed class ReplicatedRegister : Driver
         {
             _changes.Step(Now, Draw, reply);
         }
-        _changes.Continue(Now, _state.Promised);
+        _changes.Continue(Now, _state);
         StoreState();
         while (_held.TryDequeue(out var held))
         {

@@ -10,18 +10,27 @@ internal sealed class SnapshotUploads(PeerLinks links, DriverOptions options)
     private const int FailureTimeoutsKept = 5;
 
     private readonly SortedDictionary<NodeId, (Snapshot Snapshot, Instant UsedAt)> _offers = [];
+    private readonly Queue<(NodeId Peer, SnapshotPiece Piece)> _due = new();
 
     /// <summary>Each peer will need the decrees after the slot of its snapshot.</summary>
     public IEnumerable<Slot> Slots => _offers.Values.Select(static offer => offer.Snapshot.Slot);
 
-    public void Offer(Instant now, NodeId peer, Snapshot snapshot) => Send(now, peer, snapshot, offset: 0);
+    public void Offer(Instant now, NodeId peer, Snapshot snapshot) => Plan(now, peer, snapshot, offset: 0);
 
     public void Step(Instant now, NodeId peer, PieceRequest request)
     {
         if (_offers.TryGetValue(peer, out var offer) && offer.Snapshot.Id == request.Id
             && request.Offset < request.Id.Length)
         {
-            Send(now, peer, offer.Snapshot, request.Offset);
+            Plan(now, peer, offer.Snapshot, request.Offset);
+        }
+    }
+
+    public void Send()
+    {
+        while (_due.TryDequeue(out var due))
+        {
+            links.Send(due.Peer, due.Piece);
         }
     }
 
@@ -34,9 +43,9 @@ internal sealed class SnapshotUploads(PeerLinks links, DriverOptions options)
         }
     }
 
-    private void Send(Instant now, NodeId peer, Snapshot snapshot, uint offset)
+    private void Plan(Instant now, NodeId peer, Snapshot snapshot, uint offset)
     {
         _offers[peer] = (snapshot, now);
-        links.Send(peer, snapshot.PieceAt(offset));
+        _due.Enqueue((peer, snapshot.PieceAt(offset)));
     }
 }

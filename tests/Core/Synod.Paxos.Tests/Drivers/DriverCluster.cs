@@ -7,8 +7,11 @@ internal sealed class DriverCluster
 {
     private const int RoundsMax = 5000;
 
+    private static readonly TimeSpan RoundTime = TimeSpan.FromMilliseconds(10);
+
     private readonly bool _isRegister;
     private readonly DriverOptions _options;
+    private readonly Queue<(TimeSpan Due, Member Receiver, byte[] Frame)> _delayed = new();
 
     public DriverCluster(int count = 3, bool isRegister = false, int snapshotAfterBytes = 1 << 20)
     {
@@ -28,6 +31,9 @@ internal sealed class DriverCluster
     public List<string> Reports { get; } = [];
 
     public TimeSpan Clock { get; private set; }
+
+    /// <summary>How long each frame is on its way.</summary>
+    public int DelayRounds { get; set; }
 
     /// <summary>Sees each message, and says whether it is lost.</summary>
     public Func<Addressed, bool> Loses { get; set; } = static _ => false;
@@ -57,7 +63,8 @@ internal sealed class DriverCluster
         for (var round = 0; !condition(); round++)
         {
             Assert.True(round < RoundsMax, string.Join('\n', Reports));
-            Clock += TimeSpan.FromMilliseconds(10);
+            Clock += RoundTime;
+            Deliver();
             Array.ForEach(Members, member => member.Driver?.Turn(Clock));
         }
     }
@@ -75,6 +82,14 @@ internal sealed class DriverCluster
     public string Read(Member member) => Await(member.Read).Result.ToString();
 
     private static bool IsLeader(Member member) => member.Driver is ReplicatedLog log && log.Leader == log.Self;
+
+    private void Deliver()
+    {
+        while (_delayed.TryPeek(out var next) && next.Due <= Clock)
+        {
+            next.Receiver.Inbox.Enqueue(_delayed.Dequeue().Frame);
+        }
+    }
 
     internal sealed class Member(DriverCluster cluster) : ITransport
     {
@@ -103,7 +118,9 @@ internal sealed class DriverCluster
         {
             if (!cluster.Loses(PaxosCodec.Decode<Addressed>(frame)))
             {
-                cluster.Members[receiver.Number - 1].Inbox.Enqueue(frame);
+                var due = cluster.Clock + RoundTime * cluster.DelayRounds;
+                cluster._delayed.Enqueue((due, cluster.Members[receiver.Number - 1], frame));
+                cluster.Deliver();
             }
         }
 

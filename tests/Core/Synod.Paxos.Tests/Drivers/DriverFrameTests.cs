@@ -10,11 +10,12 @@ public sealed class DriverFrameTests
     [
         (new SnapshotPiece(Id, 1, Value.FromText("a")), "015A050607010161"),
         (new PieceRequest(Id, 1), "015B05060701"),
-        (new Addressed(9, new NodeId(1), new NodeId(2), new PieceRequest(Id, 1)), "015C0901025B05060701"),
+        (new Addressed(9, new NodeId(1), new NodeId(2), 3, 4, new PieceRequest(Id, 1)), "015C09010203045B05060701"),
         (new Identity(Value.FromText("a"), new NodeId(2), Value.FromText("b")), "015D0161020162"),
         (new Started(3), "015E03"),
         (new NumberedCommand(new NodeId(1), 2, 4, 3, Value.FromText("a")), "015F010204030161"),
         (new MarkedValue([new Ballot(3, new NodeId(2), 1)], Value.FromText("a")), "0160010302010161"),
+        (new WriteCounts([4, 5]), "0161020405"),
     ];
 
     [Fact]

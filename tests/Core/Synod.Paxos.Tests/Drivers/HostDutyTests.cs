@@ -163,6 +163,66 @@ public sealed class HostDutyTests
         Assert.Equal(8, _cluster.Reports.Count(static line => line.StartsWith("A frame", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    [Checklist("23")]
+    public void A_new_driver_on_the_machine_of_the_stopped_one_applies_no_command_twice()
+    {
+        var leader = _cluster.Leader;
+        _cluster.Append(leader, "a");
+        _cluster.Start(leader, leader.Machine);
+        Assert.Equal("a", _cluster.Read(leader));
+    }
+
+    [Fact]
+    public void The_buffer_of_a_command_can_be_reused_at_once()
+    {
+        var leader = _cluster.Leader;
+        var buffer = "a"u8.ToArray();
+        _cluster.Await(ended =>
+        {
+            ((ReplicatedLog)leader.Driver!).Propose(new Value(buffer), ended);
+            buffer[0] = (byte)'b';
+        });
+        Assert.Equal("a", _cluster.Read(leader));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Checklist("25")]
+    public void A_request_that_meets_the_stop_is_either_refused_or_gets_an_outcome()
+    {
+        for (var round = 0; round < 50; round++)
+        {
+            var member = new DriverCluster(count: 1, isRegister: true).Members[0];
+            member.Store.Failure = new IOException("disk full");
+            var (taken, ended) = (0, 0);
+            var requests = new Thread(() =>
+            {
+                while (Record.Exception(() => member.Read(_ => ended++)) is null)
+                {
+                    Interlocked.Increment(ref taken);
+                }
+            });
+            requests.Start();
+            SpinWait.SpinUntil(() => Volatile.Read(ref taken) > 0);
+            Assert.Throws<IOException>(() => member.Driver!.Turn(TimeSpan.Zero));
+            requests.Join();
+            Assert.Equal(taken, ended);
+        }
+    }
+
+    [Fact]
+    public void The_store_of_a_register_is_not_opened_as_a_log_and_stays_usable()
+    {
+        var cluster = new DriverCluster(isRegister: true);
+        var member = cluster.Members[0];
+        cluster.Append(member, "a");
+        AssertRefused("kind of driver", () => _ = new ReplicatedLog(member.Store, member, member.Machine));
+
+        cluster.Start(member);
+        Assert.Equal("a", cluster.Read(member));
+    }
+
     private static void AssertRefused(string reason, Action action) =>
         Assert.Contains(reason, Assert.Throws<InvalidOperationException>(action).Message, StringComparison.Ordinal);
 }

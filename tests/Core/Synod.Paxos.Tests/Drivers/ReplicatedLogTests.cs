@@ -149,6 +149,22 @@ public sealed class ReplicatedLogTests
     }
 
     [Fact]
+    public void An_exception_of_the_transport_is_not_taken_for_a_damaged_frame()
+    {
+        var cluster = new DriverCluster(snapshotAfterBytes: 1);
+        var (leader, absent) = (cluster.Leader, cluster.Follower);
+        absent.Driver = null;
+        for (var i = 0; i < 8; i++)
+        {
+            cluster.Append(leader, Longest);
+        }
+        cluster.Loses = static each =>
+            each.Message is SnapshotPiece { Offset: > 0 } ? throw new FormatException("a bad address") : false;
+        cluster.Start(absent);
+        Assert.Throws<FormatException>(() => cluster.RunUntil(() => cluster.Clock > TimeSpan.FromSeconds(5)));
+    }
+
+    [Fact]
     public void Many_requests_share_few_writes_and_leave_a_small_store()
     {
         var cluster = new DriverCluster(snapshotAfterBytes: 10_000);

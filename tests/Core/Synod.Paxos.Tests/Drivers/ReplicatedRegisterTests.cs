@@ -84,4 +84,37 @@ public sealed class ReplicatedRegisterTests
         Assert.Equal(OutcomeKind.NotDone, _cluster.Append(_cluster.Members[1], "y").Kind);
         Assert.Equal(longest, _cluster.Read(_cluster.Members[2]));
     }
+
+    [Theory]
+    [Checklist("29")]
+    [InlineData(0, 1, 0)]
+    [InlineData(2, 0, 3)]
+    [InlineData(2, 0, 6)]
+    public void A_member_that_is_always_busy_does_not_starve_another_one(int busy, int other, int delayRounds)
+    {
+        _cluster.DelayRounds = delayRounds;
+        void ReadForever(Outcome? _) => _cluster.Members[busy].Read(ReadForever);
+        ReadForever(null);
+        ReadForever(null);
+        for (var i = 0; i < 6; i++)
+        {
+            var began = _cluster.Clock;
+            Assert.Equal(OutcomeKind.Done, _cluster.Append(_cluster.Members[other], "a").Kind);
+            Assert.InRange(_cluster.Clock - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(500));
+        }
+    }
+
+    [Fact]
+    public void The_attempt_of_a_member_that_has_died_does_not_stop_short_requests_for_ever()
+    {
+        var (dying, member) = (_cluster.Members[0], _cluster.Members[1]);
+        var options = new DriverOptions { RequestTimeout = TimeSpan.FromMilliseconds(200) };
+        member.Driver = new ReplicatedRegister(member.Store, member, options);
+        dying.Append("a", static _ => Assert.Fail("Its member has died."));
+        dying.Driver!.Turn(_cluster.Clock);
+        dying.Driver = null;
+
+        Assert.Equal(OutcomeKind.NotDone, _cluster.Append(member, "b").Kind);
+        Assert.Equal("Done: c", _cluster.Append(member, "c").ToString());
+    }
 }
