@@ -61,7 +61,7 @@ public class PaxosWorldTests
     [InlineData("the same, acceptors interchangeable", 5_897, 24)]
     [InlineData("the same, each message once at most", 45_304, 20)]
     [InlineData("two acceptors and a learner, a crash", 16_162, 19)]
-    [InlineData("two ballots each", 17_952, 27)]
+    [InlineData("two ballots each", 17_176, 27)]
     [InlineData("late syncs and one crash of each", 26_290, 28)]
     [InlineData("three proposers, a crash of an acceptor", 11_274, 22)]
     [InlineData("five acceptors", 1_873, 21)]
@@ -73,8 +73,8 @@ public class PaxosWorldTests
     [InlineData("two acceptors, one loss and one duplicate", 229_683, 18)]
     [InlineData("one crash of an acceptor and of a proposer", 287_790, 26)]
     [InlineData("late syncs and one crash of an acceptor", 187_672, 39)]
-    [InlineData("phase 1 of all, phase 2 of one, two ballots each, a crash", 322_613, 37)]
-    [InlineData("two ballots each, a crash of an acceptor and of a proposer", 173_420, 29)]
+    [InlineData("phase 1 of all, phase 2 of one, two ballots each, a crash", 309_461, 37)]
+    [InlineData("two ballots each, a crash of an acceptor and of a proposer", 162_104, 29)]
     public void All_properties_hold_in_the_slow_world(string world, int states, int depth) =>
         All_properties_hold_in_every_state_of(world, states, depth);
 

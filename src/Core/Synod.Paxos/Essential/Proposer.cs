@@ -10,6 +10,8 @@ public sealed class Proposer
     private readonly uint _incarnation;
     private readonly Configuration _configuration;
     private Ballot _mark;
+    private Value? _own;
+    private Value? _reported;
     private bool _acceptSent;
 
     /// <summary>Starts a proposer, for the first time or after a crash.</summary>
@@ -32,10 +34,10 @@ public sealed class Proposer
     public Ballot Ballot { get; private set; }
 
     /// <summary>
-    /// The value to propose: the caller's value, or one that a promise reported as accepted. After such a report, the
-    /// caller's value is no longer used.
+    /// The value to propose under <see cref="Ballot"/>: one that a promise for this ballot reported as accepted, or
+    /// else the caller's value.
     /// </summary>
-    public Value? Value { get; private set; }
+    public Value? Value => _reported ?? _own;
 
     /// <summary>
     /// The ballot under which <see cref="Value"/> was accepted; <see cref="Ballot.None"/> for the caller's value.
@@ -53,7 +55,7 @@ public sealed class Proposer
     /// </summary>
     public Accept? Propose(Value value)
     {
-        Value ??= value;
+        _own ??= value;
         return AcceptOnce();
     }
 
@@ -68,6 +70,9 @@ public sealed class Proposer
         _mark = Ballot.Max(_mark, above).NextFor(_self, _incarnation);
         Ballot = _mark;
         Promises = MemberSet.Empty;
+        // If a value that an earlier ballot found is chosen, the new quorum reports it again.
+        HighestAccepted = Ballot.None;
+        _reported = null;
         _acceptSent = false;
         return new(new BallotMark(Ballot), new Prepare(Ballot));
     }
@@ -93,7 +98,8 @@ public sealed class Proposer
         if (promise.AcceptedBallot > HighestAccepted)
         {
             // P2c: the value of the highest ballot may already be chosen, so it replaces the caller's value.
-            (HighestAccepted, Value) = (promise.AcceptedBallot, promise.AcceptedValue);
+            HighestAccepted = promise.AcceptedBallot;
+            _reported = promise.AcceptedValue;
         }
         else if (promise.AcceptedBallot == HighestAccepted && !HighestAccepted.IsNone)
         {
@@ -121,7 +127,8 @@ public sealed class Proposer
         writer.Write(Promises);
         writer.Write(_acceptSent);
         writer.Write(HighestAccepted);
-        writer.Write(Value);
+        writer.Write(_reported);
+        writer.Write(_own);
     }
 
     /// <summary>Replaces the state by one that <see cref="Write"/> wrote.</summary>
@@ -132,6 +139,7 @@ public sealed class Proposer
         Promises = reader.ReadMemberSet();
         _acceptSent = reader.ReadBool();
         HighestAccepted = reader.ReadBallot();
-        Value = reader.ReadOptionalValue();
+        _reported = reader.ReadOptionalValue();
+        _own = reader.ReadOptionalValue();
     }
 }

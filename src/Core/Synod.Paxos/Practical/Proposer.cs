@@ -59,7 +59,7 @@ public sealed class Proposer
     /// </summary>
     public Ballot Ballot => _paper.Ballot;
 
-    /// <summary>The value to propose: the caller's value, or one that a promise reported as accepted.</summary>
+    /// <inheritdoc cref="Essential.Proposer.Value"/>
     public Value? Value => _paper.Value;
 
     /// <summary>The ballot under which <see cref="Value"/> was accepted; none for the caller's value.</summary>

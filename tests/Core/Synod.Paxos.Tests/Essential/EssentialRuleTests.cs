@@ -71,6 +71,33 @@ public class EssentialRuleTests
         Assert.Equal(Text("foo"), proposer.Value);
     }
 
+    [Fact]
+    public void A_ballot_whose_promises_report_nothing_has_the_own_value_whatever_an_earlier_ballot_found()
+    {
+        var proposer = new Proposer(A, 1, TwoOfThree, new BallotMark(At(8, A)));
+        proposer.Prepare();
+        proposer.Step(Reporting(A, At(9, A), At(2, B), "red"));
+        proposer.Propose(Text("blue"));
+        Assert.Equal(Text("red"), proposer.Value);
+
+        proposer.Prepare();
+        proposer.Step(Empty(B, At(10, A)));
+        Assert.Equal(new Accept(At(10, A), Text("blue")), proposer.Step(Empty(C, At(10, A))));
+    }
+
+    [Fact]
+    public void A_ballot_adopts_what_its_own_promises_report_whatever_an_earlier_ballot_found()
+    {
+        var proposer = new Proposer(A, 1, TwoOfThree, new BallotMark(At(8, A)));
+        proposer.Propose(Text("blue"));
+        proposer.Prepare();
+        proposer.Step(Reporting(A, At(9, A), At(5, B), "red"));
+
+        proposer.Prepare();
+        proposer.Step(Reporting(B, At(10, A), At(2, B), "green"));
+        Assert.Equal(new Accept(At(10, A), Text("green")), proposer.Step(Empty(C, At(10, A))));
+    }
+
     [Checklist("15")]
     [Fact]
     public void A_promise_of_a_node_that_is_not_a_voter_does_not_count()
