@@ -15,17 +15,17 @@ internal sealed class MessageFaults(MessagePool pool, int lossesMax, int duplica
 
     /// <summary>Lists the faults that can happen to a message.</summary>
     /// <param name="actions">Receives the actions.</param>
-    /// <param name="lane">The process in whose column the fault is drawn.</param>
+    /// <param name="sender">The lane of the sender, in which the fault is drawn.</param>
     /// <param name="code">The code of the message.</param>
-    public void ListActions(ActionList actions, int lane, ulong code)
+    public void ListActions(ActionList actions, int sender, ulong code)
     {
         if (_losses < lossesMax)
         {
-            actions.Add(new WorldAction(Lose, lane, code));
+            actions.Add(new WorldAction(Lose, sender, code));
         }
         if (_duplications < duplicationsMax)
         {
-            actions.Add(new WorldAction(Duplicate, lane, code));
+            actions.Add(new WorldAction(Duplicate, sender, code));
         }
     }
 

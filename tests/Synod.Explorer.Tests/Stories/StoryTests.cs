@@ -58,6 +58,25 @@ public class StoryTests
     }
 
     [Fact]
+    public void A_lost_message_is_drawn_at_its_sender_and_names_its_receiver()
+    {
+        Assert.Equal(
+            new WorldEvent("lost: Prepare 1.p2 to a3", 1, EventMark.Loses), StoryBook.PlayRandom(1).Lines[5].Happens);
+
+        var losses =
+            from seed in Enumerable.Range(0, 100)
+            let story = StoryBook.PlayRandom((ulong)seed)
+            from line in story.Lines
+            where line.Happens?.Mark == EventMark.Loses
+            select (Words: line.Text.Split(' '), Lane: story.Lanes[line.Happens!.Value.Lane]);
+        Assert.All(losses, loss => Assert.StartsWith(
+            loss.Words[1] is "Prepare" or "Accept" ? loss.Words[2][^2..] : "a", loss.Lane, StringComparison.Ordinal));
+
+        var log = StoryBook.Find("log-new-leader")!.Tell();
+        Assert.Equal(0, log.Lines.First(line => line.Happens?.Mark == EventMark.Loses).Happens!.Value.Lane);
+    }
+
+    [Fact]
     public void The_same_seed_gives_the_same_scenario_and_another_seed_another_one()
     {
         Assert.Equal(StoryBook.PlayRandom(7).Lines, StoryBook.PlayRandom(7).Lines);

@@ -70,8 +70,24 @@ public sealed partial class PaxosWorld
                 }
                 break;
         }
-        _faults.ListActions(actions, 0, code);
+        _faults.ListActions(actions, SenderOf(code), code);
     }
+
+    private int SenderOf(ulong code) => DecisionCodes.Kind(code) is DecisionCodes.Prepare or DecisionCodes.Accept
+        ? DecisionCodes.Proposer(code)
+        : _proposers.Length + DecisionCodes.Acceptor(code) - 1;
+
+    private int ReceiverOf(ulong code) => DecisionCodes.Kind(code) switch
+    {
+        DecisionCodes.Promise => DecisionCodes.Proposer(code),
+        DecisionCodes.Accepted => _proposers.Length + _acceptors.Length,
+        _ => _proposers.Length + DecisionCodes.Acceptor(code) - 1,
+    };
+
+    // A world without a learner has no receiver for an Accepted.
+    private string DescribeWithReceiver(ulong code) => ReceiverOf(code) < Lanes.Count
+        ? $"{_codes.Describe(code)} to {Lanes[ReceiverOf(code)]}"
+        : _codes.Describe(code);
 
     private static bool IsFor(int to, int place) => to == DecisionCodes.Everyone || to == place + 1;
 
@@ -245,7 +261,7 @@ public sealed partial class PaxosWorld
     /// <inheritdoc/>
     public WorldEvent Describe(WorldAction action)
     {
-        if (MessageFaults.Describe(action, _codes.Describe) is { } fault)
+        if (MessageFaults.Describe(action, DescribeWithReceiver) is { } fault)
         {
             return fault;
         }
@@ -260,13 +276,10 @@ public sealed partial class PaxosWorld
                 return new WorldEvent("completes its oldest write, sends the answer", acceptorLane);
             case DeliverToProposer:
             case DeliverToLearner:
-                var to = action.Kind == DeliverToProposer ? action.Process : _proposers.Length + _acceptors.Length;
-                var from = _proposers.Length + DecisionCodes.Acceptor(action.Argument) - 1;
-                return new WorldEvent(_codes.Describe(action.Argument), to, EventMark.Receives, from);
             case DeliverToAcceptor:
-                var proposer = DecisionCodes.Proposer(action.Argument);
-                return new WorldEvent(_codes.Describe(action.Argument), acceptorLane, EventMark.Receives, proposer);
-
+                var code = action.Argument;
+                var to = action.Kind == DeliverToAcceptor ? acceptorLane : ReceiverOf(code);
+                return new WorldEvent(_codes.Describe(code), to, EventMark.Receives, SenderOf(code));
             case CrashProposer:
                 var mark = action.Argument == 1 ? ", after its write reached the disk" : "";
                 return new WorldEvent($"crashes and restarts{mark}", action.Process, EventMark.Crashes);

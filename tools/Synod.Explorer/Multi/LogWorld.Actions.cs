@@ -58,7 +58,7 @@ public sealed partial class LogWorld
         {
             actions.Add(new WorldAction(Deliver, place, number));
         }
-        _faults.ListActions(actions, place, number);
+        _faults.ListActions(actions, _options.Configuration.PlaceOf(_messages[number].From), number);
     }
 
     private bool TakesInput(int place) => _nodes[place].RecordsUnderWay < _options.RecordsUnderWayMax;
@@ -123,7 +123,8 @@ public sealed partial class LogWorld
                 var from = _options.Configuration.PlaceOf(message.From);
                 return new WorldEvent(message.Describe(), action.Process, EventMark.Receives, from);
             default:
-                return MessageFaults.Describe(action, number => _messages[number].Describe())!.Value;
+                return MessageFaults.Describe(
+                    action, number => $"{_messages[number].Describe()} to {_messages[number].To}")!.Value;
         }
     }
 }

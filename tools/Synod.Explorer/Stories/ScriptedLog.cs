@@ -56,8 +56,8 @@ internal sealed class ScriptedLog
         }
     }
 
-    public void Lose(int from, int to) => _lines.AddRange(Take(from, to).Select(
-        message => StoryLine.Event(new WorldEvent($"{Describe(message)} is lost", to - 1, EventMark.Loses))));
+    public void Lose(int from, int to) => _lines.AddRange(Take(from, to).Select(message => StoryLine.Event(
+        new WorldEvent($"{Describe(message)} to {message.To} is lost", from - 1, EventMark.Loses))));
 
     public void Crash(int node) =>
         _lines.Add(StoryLine.Event(new WorldEvent("crashes and stays down", node - 1, EventMark.Crashes)));
