@@ -37,28 +37,26 @@ internal static partial class Exports
     {
         var run = new Sandbox(BugOf(bug));
         var made = moves.Split(',').TakeWhile(run.TryMove).ToList();
-        return new JsonObject
-        {
-            ["moves"] = ArrayOf(made, move => move),
-            ["lanes"] = ArrayOf(Sandbox.Lanes, lane => lane),
-            ["lines"] = ArrayOf(run.Lines, each => JsonOf(each.Line, each.SentAt)),
-            ["chosen"] = ArrayOf(run.Chosen, value => value),
-            ["isOver"] = run.IsOver,
-            ["processes"] = ArrayOf(
-                Enumerable.Range(0, Sandbox.Lanes.Count),
-                lane => new JsonObject { ["state"] = run.StateOf(lane), ["isDown"] = run.IsDown(lane) }),
-            ["network"] = ArrayOf(run.Network, message => new JsonObject
-            {
-                ["name"] = message.Name,
-                ["text"] = message.Text,
-                ["from"] = message.From,
-                ["lane"] = message.To,
-                ["sentAt"] = message.SentAt,
-            }),
-        }.ToJsonString();
+        return JsonOf(run, made).ToJsonString();
     }
 
-    /// <summary>Like <see cref="Play"/>, for a <see cref="Puzzle"/>. Without its bug, it has no first moves.</summary>
+    /// <summary>Like <see cref="Play"/>, after the first moves of a <see cref="SandboxTask"/>.</summary>
+    [JSExport]
+    public static string PlayTask(string name, string moves)
+    {
+        var task = SandboxTask.All.FirstOrDefault(each => each.Name == name)
+            ?? throw new ArgumentException("There is no such task.");
+        var (run, made, verdict) = task.Play(moves.Split(','));
+        var json = JsonOf(run, made);
+        json["start"] = ArrayOf(task.Start, move => move);
+        json["solution"] = ArrayOf(task.Solution, move => move);
+        json["verdict"] = verdict.ToString();
+        return json.ToJsonString();
+    }
+
+    /// <summary>
+    /// Like <see cref="Play"/>, for a <see cref="Puzzle"/>. Without its bug, it has no first moves and no verdict.
+    /// </summary>
     [JSExport]
     public static string Solve(string name, bool hasBug, string moves)
     {
@@ -72,7 +70,8 @@ internal static partial class Exports
             ["start"] = ArrayOf(start, move => move),
             ["moves"] = ArrayOf(made.Skip(start.Length), move => move),
             ["solution"] = ArrayOf(puzzle.Solution, move => move),
-            ["isSolved"] = board.IsSolved(),
+            ["verdict"] = (hasBug ? run.Judge() : TaskVerdict.Open).ToString(),
+            ["chosen"] = board.Chosen(),
             ["lanes"] = ArrayOf(board.World.Lanes, lane => lane),
             ["states"] = ArrayOf(Enumerable.Range(0, board.World.Lanes.Count), lane => board.StateOf(lane)),
             ["lines"] = ArrayOf(run.Lines, line => JsonOf(line, -1)),
@@ -92,6 +91,26 @@ internal static partial class Exports
 
     private static PlantedBug BugOf(string name) =>
         PlantedBug.All.FirstOrDefault(bug => bug.Name == name) ?? throw new ArgumentException("There is no such bug.");
+
+    private static JsonObject JsonOf(Sandbox run, IEnumerable<string> moves) => new()
+    {
+        ["moves"] = ArrayOf(moves, move => move),
+        ["lanes"] = ArrayOf(Sandbox.Lanes, lane => lane),
+        ["lines"] = ArrayOf(run.Lines, each => JsonOf(each.Line, each.SentAt)),
+        ["chosen"] = ArrayOf(run.Chosen, value => value),
+        ["isOver"] = run.IsOver,
+        ["processes"] = ArrayOf(
+            Enumerable.Range(0, Sandbox.Lanes.Count),
+            lane => new JsonObject { ["state"] = run.StateOf(lane), ["isDown"] = run.IsDown(lane) }),
+        ["network"] = ArrayOf(run.Network, message => new JsonObject
+        {
+            ["name"] = message.Name,
+            ["text"] = message.Text,
+            ["from"] = message.From,
+            ["lane"] = message.To,
+            ["sentAt"] = message.SentAt,
+        }),
+    };
 
     private static string JsonOf(Story story) => new JsonObject
     {

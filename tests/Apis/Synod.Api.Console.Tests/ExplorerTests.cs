@@ -42,7 +42,7 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
         const string BlueFirst = "/learn/#forgotten?moves=deliver:Accept-1.p2-a1,deliver:Accept-1.p2-a3";
         await Page.GotoAsync(BlueFirst);
         await SeeAsync("blue is chosen");
-        await Expect(Page.Locator("main")).Not.ToContainTextAsync("that is final");
+        await Expect(Page.Locator("main")).Not.ToContainTextAsync("Dead end");
         await Page.GotoAsync(BlueFirst + ",crash:a2,restart:a2,deliver:Accept-1.p1-a2");
         await SeeAsync("Solved");
         await Page.GotoAsync("/learn/#members?moves=n2-campaigns,n2-n1-Accept-2.2.1-in-slot-2-no-op-old-members");
@@ -58,6 +58,36 @@ public sealed class ExplorerTests(Site site) : BrowserTest(site)
         await Page.GotoAsync("/learn/#play");
         await Expect(Page.Locator("nav [aria-current]")).ToBeInViewportAsync(new() { Ratio = 1 });
         await Expect(Page.GetByText("is a ballot: round 1")).ToBeVisibleAsync();
+    }
+
+    [Fact]
+    public async Task On_a_phone_the_goal_and_the_verdict_stay_in_view_and_a_move_keeps_the_focus()
+    {
+        var goal = Page.GetByRole(AriaRole.Region, new() { Name = "Goal" });
+        await Page.SetViewportSizeAsync(375, 667);
+        await Page.GotoAsync("/learn/#intro?step=17");
+        await Button("Step").PressAsync("Enter");
+        await Link("Next: your first task").PressAsync("Enter");
+        await SeeAsync("Two rivals", "h1");
+        await Expect(Page.Locator("h1")).ToBeInViewportAsync(new() { Ratio = 1 });
+
+        await MoveAsync("Begin p2");
+        await Page.Keyboard.PressAsync("ArrowDown");
+        await Page.Keyboard.PressAsync("Enter");
+        await Expect(goal).ToContainTextAsync("Dead end");
+        await Expect(goal).ToBeInViewportAsync(new() { Ratio = 1 });
+        var next = Button("Deliver Accepted 1.p1 red from a1 to l");
+        await Expect(next).ToBeFocusedAsync();
+        await Expect(next).ToBeInViewportAsync();
+        await AssertAccessibleAsync();
+
+        await Page.SetViewportSizeAsync(375, 667);
+        await Page.GotoAsync("/learn/#members");
+        await MoveAsync("Do at n2: Accept 1.1.1 in slot 2 = new members");
+        await Expect(goal).ToContainTextAsync("Chosen in slot 2: new members");
+        await Expect(goal).ToContainTextAsync("Dead end");
+        await Expect(Page.Locator(".diagram button:focus")).ToBeInViewportAsync();
+        await SeeAsync("Multi-Paxos", ".intro");
     }
 
     [Fact]

@@ -64,17 +64,18 @@ public class SandboxTests
     }
 
     [Fact]
-    public void A_proposer_shows_the_value_that_it_will_propose()
+    public void A_proposer_adopts_a_reported_value_only_for_the_ballot_that_found_it()
     {
         var run = new Sandbox(Find("none"));
         const string Moves = "begin:p1 deliver:Prepare-1.p1-a1 deliver:Prepare-1.p1-a2 deliver:Promise-1.p1-a1 "
-            + "deliver:Promise-1.p1-a2 deliver:Accept-1.p1-a1 begin:p2 deliver:Prepare-1.p2-a1 deliver:Promise-1.p2-a1 "
-            + "begin:p2 deliver:Prepare-2.p2-a2 deliver:Prepare-2.p2-a3 deliver:Promise-2.p2-a2 "
-            + "deliver:Promise-2.p2-a3";
+            + "deliver:Promise-1.p1-a2 deliver:Accept-1.p1-a1 begin:p2 deliver:Prepare-1.p2-a1 deliver:Promise-1.p2-a1";
         Assert.All(Moves.Split(' '), move => Assert.True(run.TryMove(move)));
-        Assert.Equal("Promise 2.p2: a quorum, proposes red", run.Lines[^1].Line.Text);
+        Assert.Equal("adopted red, promised by 1 of 3", run.StateOf(1));
+
+        Assert.All(SandboxTask.Phase1("2.p2", "a2", "a3"), move => Assert.True(run.TryMove(move)));
+        Assert.Equal("Promise 2.p2: a quorum, proposes blue", run.Lines[^1].Line.Text);
         Assert.Equal("wants red, promised by 2 of 3", run.StateOf(0));
-        Assert.Equal("adopted red, promised by 2 of 3", run.StateOf(1));
+        Assert.Equal("wants blue, promised by 2 of 3", run.StateOf(1));
     }
 
     private static PlantedBug Find(string name) => PlantedBug.All.Single(bug => bug.Name == name);

@@ -32,6 +32,11 @@ internal sealed class ChangeHistory(Configuration before, Configuration after)
 
     public bool HasOldChosenAfterItsEnd => ChosenIn(before, End + 1) != 0;
 
+    /// <summary>The voters that have accepted the change under any ballot.</summary>
+    public MemberSet VotersForChange => Enumerable.Range(0, _votes.Count).Select(i => _votes[i])
+        .Where(static vote => LogCodes.DecreeOf(vote) == LogCodes.Change)
+        .Aggregate(MemberSet.Empty, static (voters, vote) => voters.With(LogCodes.PlaceOf(vote)));
+
     /// <summary>Adds what a process has written and learned in the last step.</summary>
     public void Take(ReplicaProcess process, uint incarnation)
     {
@@ -78,6 +83,16 @@ internal sealed class ChangeHistory(Configuration before, Configuration after)
         }
         return true;
     }
+
+    /// <summary>What the old members have chosen in a slot, for a reader.</summary>
+    public string DescribeChosen(int slot) => $"Chosen in slot {slot}: " + ChosenIn(before, slot) switch
+    {
+        0 => "nothing",
+        LogCodes.NoOp => "no-op",
+        LogCodes.Change => "new members",
+        LogCodes.Unknown => "two entries",
+        _ => "a command",
+    };
 
     public void Write(StateWriter writer)
     {

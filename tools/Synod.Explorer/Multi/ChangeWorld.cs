@@ -136,6 +136,8 @@ public sealed class ChangeWorld : IWorld
             + $"{(replica.Configuration.Number == 1 ? "old" : "new")} members, knows slot {replica.ChosenUpTo.Number}");
     }
 
+    internal Ballot PromiseOf(int lane) => _processes[lane].Replica.Promised;
+
     private ReplicaProcess Start(NodeId node, uint incarnation)
     {
         var role = _options.MakeReplica(node, _options.Before);

@@ -6,14 +6,6 @@ using Synod.Paxos;
 
 namespace Synod.Explorer.Playground;
 
-/// <summary>A world of the explorer, with what a user needs to play it.</summary>
-/// <param name="World">The world, in its initial state.</param>
-/// <param name="StateOf">Describes the memory of a lane.</param>
-/// <param name="IsSolved">Whether the present state is the goal.</param>
-/// <param name="IsRefused">Whether an action is a request that its receiver refuses, if the world can tell.</param>
-internal sealed record Board(
-    IWorld World, Func<int, string> StateOf, Func<bool> IsSolved, Func<WorldAction, bool>? IsRefused = null);
-
 /// <summary>A task in which a user chooses the actions of a world, as the explorer does.</summary>
 /// <param name="Name">The name in links.</param>
 /// <param name="Create">Creates the world. Its argument tells whether the bug of the task is planted.</param>
@@ -24,7 +16,7 @@ internal sealed record Puzzle(string Name, Func<bool, Board> Create, string[] St
     public static IReadOnlyList<Puzzle> All { get; } =
     [
         new(
-            "race", _ => Race(),
+            "race", _ => Race(dropsDeadMessages: false) with { WithFewerStates = Race(dropsDeadMessages: true) },
             [
                 "p1-appends-a-needs-a-new-ballot", "p2-appends-b-needs-a-new-ballot", "p1-a1-Prepare-1.p1",
                 "p1-a2-Prepare-1.p1", "a1-p1-Promise-1.p1-holds-nothing", "a2-p1-Promise-1.p1-holds-nothing",
@@ -68,10 +60,11 @@ internal sealed record Puzzle(string Name, Func<bool, Board> Create, string[] St
             ]),
     ];
 
-    private static Board Race()
+    private static Board Race(bool dropsDeadMessages)
     {
-        var world = new RegisterWorld(new() { AttemptsPerProposer = 3, Refusals = true, DropsDeadMessages = false });
-        return new(world, world.StateOf, () => world.HasChosen("ab"), world.IsRefused);
+        var world = new RegisterWorld(
+            new() { AttemptsPerProposer = 3, Refusals = true, DropsDeadMessages = dropsDeadMessages });
+        return new(world, world.StateOf, world.DescribeChosen, () => world.HasChosen("ab"), world.IsRefused);
     }
 
     private static Board Tombstone(bool hasBug)
@@ -84,11 +77,12 @@ internal sealed record Puzzle(string Name, Func<bool, Board> Create, string[] St
             CollectionsMax = 1,
             MakeCollector = (all, nodes) => hasBug ? new HastyCollector(all, nodes) : new RegisterCollector(all, nodes),
         });
-        return new(world, world.StateOf, () => !world.History.IsOneChain, world.IsRefused);
+        return new(world, world.StateOf, world.DescribeChosen, () => !world.History.IsOneChain, world.IsRefused);
     }
 
     private static Board Members(bool hasBug)
     {
+        const int N2 = 1, N3 = 2; // Their lanes, and their places among the voters.
         var two = new NodeId(2);
         var world = new ChangeWorld(new(Configuration.OfMajority(3), new(2, [two], QuorumSystem.Majority(1)))
         {
@@ -97,7 +91,12 @@ internal sealed record Puzzle(string Name, Func<bool, Board> Create, string[] St
             MakeReplica = (self, first) =>
                 hasBug ? new ForgetsOldQuorumReplica(self, first) : new ReplicaRole(self, first, new()),
         });
-        return new(world, world.StateOf, () => !world.History.Agrees());
+        return new(world, world.StateOf, () => world.History.DescribeChosen(slot: 2), () => !world.History.Agrees())
+        {
+            // If n2 accepts the change, it proposes the same entry. So the change needs n3, before n3 promises to n2.
+            IsHopeless = () => world.History.VotersForChange is var voters
+                && (voters.Contains(N2) || (!voters.Contains(N3) && world.PromiseOf(N3).Node == two)),
+        };
     }
 
     private static Board Split(bool hasBug)
@@ -108,6 +107,6 @@ internal sealed record Puzzle(string Name, Func<bool, Board> Create, string[] St
             RecoveriesMax = 1,
             Mistake = hasBug ? HostMistake.ReusesAnswer : HostMistake.None,
         });
-        return new(world, world.StateOf, () => !world.IsAtomic(0));
+        return new(world, world.StateOf, world.DescribeChosen, () => !world.IsAtomic(0));
     }
 }

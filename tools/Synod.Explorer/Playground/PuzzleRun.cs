@@ -1,5 +1,4 @@
 using Synod.Explorer.Stories;
-using Synod.Paxos;
 
 namespace Synod.Explorer.Playground;
 
@@ -17,6 +16,11 @@ internal sealed class PuzzleRun(Board board)
 
     public IReadOnlyList<StoryLine> Lines => _lines;
 
+    /// <summary>Searches the states that can follow. If they are too many to tell, the task is open.</summary>
+    public TaskVerdict Judge() => board.IsSolved() ? TaskVerdict.Solved
+        : _hasStopped || GoalSearch.IsOutOfReach(board.WithFewerStates ?? board, board.Save()) ? TaskVerdict.DeadEnd
+        : TaskVerdict.Open;
+
     /// <summary>The actions that would change something. A solved task has none.</summary>
     public List<PuzzleMove> Moves() => [.. AllMoves().DistinctBy(static move => move.Name).Where(Changes)];
 
@@ -28,10 +32,12 @@ internal sealed class PuzzleRun(Board board)
             return false;
         }
         var (before, isRefused) = (board.StateOf(what.Lane), board.IsRefused?.Invoke(move.Action) == true);
-        _hasStopped = !TryApply(move);
+        var chosen = board.Chosen();
+        _hasStopped = !board.TryApply(move.Action);
         var after = _hasStopped ? "finds a contradiction and stops" : isRefused ? "refused" : board.StateOf(what.Lane);
         var hasNews = after != before && (what.Mark == EventMark.Receives || _hasStopped);
-        _lines.Add(StoryLine.Event(hasNews ? what with { Text = $"{what.Text}: {after}" } : what));
+        var text = hasNews ? $"{what.Text}: {after}" : what.Text;
+        _lines.Add(StoryLine.Event(what with { Text = board.Chosen() == chosen ? text : $"{text}: chosen" }));
         return true;
     }
 
@@ -60,31 +66,9 @@ internal sealed class PuzzleRun(Board board)
     /// <summary>A delivered message stays in the network, but most of its repetitions have no effect.</summary>
     private bool Changes(PuzzleMove move)
     {
-        var before = State();
-        var changes = !TryApply(move) || !State().AsSpan().SequenceEqual(before);
-        var reader = new StateReader(before);
-        board.World.Read(ref reader);
+        var before = board.Save();
+        var changes = !board.TryApply(move.Action) || !board.Save().AsSpan().SequenceEqual(before);
+        board.Load(before);
         return changes;
-    }
-
-    /// <summary>A real class can notice the effect of a planted bug. It then stops, as it would in a node.</summary>
-    private bool TryApply(PuzzleMove move)
-    {
-        try
-        {
-            board.World.Apply(move.Action);
-            return true;
-        }
-        catch (InvariantViolatedException)
-        {
-            return false;
-        }
-    }
-
-    private byte[] State()
-    {
-        var writer = new StateWriter();
-        board.World.Write(writer);
-        return writer.Written.ToArray();
     }
 }

@@ -15,12 +15,14 @@ public sealed class Sandbox
     /// <summary>The number of lines after which no move is possible.</summary>
     public const int LinesMax = 400;
 
-    private const int FirstAcceptor = 2;
+    internal const int FirstAcceptor = 2;
+
     private const int LearnerLane = 5;
+
+    internal static readonly Configuration Voters = Configuration.OfMajority(3);
 
     private static readonly string[] Names = ["p1", "p2", "a1", "a2", "a3", "l"];
     private static readonly string[] Values = ["red", "blue"];
-    private static readonly Configuration Voters = Configuration.OfMajority(3);
 
     private readonly List<(StoryLine Line, int SentAt)> _lines = [];
     private readonly List<SandboxMessage> _network = [];
@@ -55,6 +57,23 @@ public sealed class Sandbox
 
     /// <summary>Whether no further move is possible.</summary>
     public bool IsOver => !_judge.Agrees || _lines.Count >= LinesMax;
+
+    /// <summary>The proposer of the ballot from which the learner has learned its value, or null.</summary>
+    internal string? LearnedFrom =>
+        _learner.Chosen is null ? null : Names[_learner.ChosenBallot.Node.Number - ScriptedPaxos.FirstProposer];
+
+    internal AcceptorState[] AcceptorStates => Array.ConvertAll(_acceptors, static acceptor => acceptor.State);
+
+    /// <summary>The ballots in phase 1 for which an acceptor has already sent a promise.</summary>
+    internal IEnumerable<Ballot> BallotsInPhase1 =>
+        from lane in Enumerable.Range(0, FirstAcceptor)
+        let promises = _proposers[lane].Promises
+        where !Voters.Quorums.IsPhase1Quorum(promises)
+        where promises.Count > 0
+            || _network.Exists(each => each.Content is Promise && each.Ballot == _marks[lane].Ballot)
+        select _marks[lane].Ballot;
+
+    internal MemberSet VotersOf(Ballot ballot, Value value) => _judge.VotersOf(ballot, value);
 
     /// <summary>Whether a process has crashed and is not restarted.</summary>
     public bool IsDown(int lane) => _isDown[lane];
@@ -134,7 +153,6 @@ public sealed class Sandbox
         }
     }
 
-    // A proposer keeps a reported value in its later ballots, even if their promises report none.
     private string AimOf(int lane) =>
         _proposers[lane] is EssentialProposer { Value: { } value } && value.ToString() != Values[lane]
             ? $"adopted {value}"

@@ -72,6 +72,10 @@ internal sealed class RegisterHistory(QuorumSystem quorums)
         }
     }
 
+    /// <summary>The latest chosen value, or null.</summary>
+    public Value? LatestValue =>
+        _proposals.FindLastIndex(each => IsChosen(each)) is >= 0 and var at ? _proposals[at].Value : default(Value?);
+
     /// <summary>Whether a value is a tombstone: the last change was a deletion.</summary>
     public static bool IsDeleted(Value value) => char.IsUpper((char)value.Span[^1]);
 

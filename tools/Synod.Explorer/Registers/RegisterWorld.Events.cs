@@ -84,6 +84,8 @@ public sealed partial class RegisterWorld
         each.State.AcceptedValue is { } value && _history.IsChosenAt(each.State.AcceptedBallot)
         && letters.All(value.ToString().Contains));
 
+    internal string DescribeChosen() => $"Chosen value: {_history.LatestValue?.ToString() ?? "none"}";
+
     internal bool IsRefused(WorldAction action) =>
         action.Kind == DeliverToAcceptor && RegisterCodes.Kind(action.Argument) != RegisterCodes.Collect
         && _acceptors[action.Process].State.Promised > _codes.BallotOf(action.Argument);

@@ -30,6 +30,11 @@ public sealed class AgreementJudge(Configuration configuration)
     /// <summary>Whether at most one value is chosen.</summary>
     public bool Agrees => _choices.Count < 2;
 
+    /// <summary>The acceptors that have accepted a value under a ballot.</summary>
+    internal MemberSet VotersOf(Ballot ballot, Value value) => _votes
+        .Where(vote => vote.Ballot == ballot && vote.Value == value)
+        .Aggregate(MemberSet.Empty, static (voters, vote) => voters.With(vote.Place));
+
     /// <summary>Counts an acceptance.</summary>
     /// <param name="accepted">The message of the acceptor.</param>
     /// <param name="rival">
@@ -44,11 +49,7 @@ public sealed class AgreementJudge(Configuration configuration)
         var isFirst = !_votes.Exists(vote => vote.Ballot == ballot && vote.Value == value);
         rival = others < 0 || !isFirst ? null : (_votes[others].Place, _votes[others].Value);
         _votes.Add(new Vote(ballot, value, configuration.PlaceOf(accepted.From)));
-        var voters = default(MemberSet);
-        foreach (var vote in _votes.Where(vote => vote.Ballot == ballot && vote.Value == value))
-        {
-            voters = voters.With(vote.Place);
-        }
+        var voters = VotersOf(ballot, value);
         if (!configuration.Quorums.IsPhase2Quorum(voters) || (_choices.Count > 0 && _choices[^1].Value == value))
         {
             return false;

@@ -265,6 +265,9 @@ public sealed class TransactionWorld : IWorld
             + (state.Records.IsEmpty ? "" : ", commit record");
     }
 
+    internal string DescribeChosen() => "Chosen: " + string.Join(", ", _registers.Names.Select(
+        (name, r) => $"{(_registers.Contents[r] == 0 ? "old" : "new")} value in {name}"));
+
     private static WorldAction ActionOf(int kind, int n, int t, int r) => new(kind, t, (ulong)((n << 8) | r));
 
     private void Send(int t)

@@ -61,6 +61,7 @@ export function diagram(lanes, lines, signal) {
     draw(picture, heads, rows, lines);
     // The latest events stay visible, however many messages wait below them.
     element.scrollTop = (sheet.querySelector('.now')?.offsetTop ?? element.scrollHeight) - element.clientHeight / 4;
+    if (sheet.contains(document.activeElement)) document.activeElement.scrollIntoView({ block: 'nearest' });
   });
   sizes.observe(sheet);
   signal.addEventListener('abort', () => sizes.disconnect());

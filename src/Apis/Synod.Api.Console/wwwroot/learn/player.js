@@ -1,8 +1,9 @@
 // Scenarios and counter-examples: the moves are given, and the user steps through them.
-import { button, byId, fill, h, say } from './shared/dom.js';
-import { BACK, FORWARD, go, heading, picker } from './controls.js';
+import { button, byId, h, say } from './shared/dom.js';
+import { BACK, FORWARD, control, go, heading, picker } from './controls.js';
 import { diagram } from './diagram.js';
 import { ask, catalog, counterExample } from './engine.js';
+import { showPage } from './view.js';
 
 const EVENT_MS = 800;
 const REMARK_MS = 2200;
@@ -19,12 +20,12 @@ export function player({ lanes, lines, closing }, parameters, signal, { firstSte
     h('div', { class: 'row' }, choice,
       button(isPlaying ? 'Pause' : 'Play', isPlaying ? stepTo(step) : () => go({ playing: 1, step: isAtEnd ? 1 : step + 1 }),
         { class: 'primary', 'aria-label': 'Play or pause' }),
-      button('Step back', stepTo(step - 1), { ...BACK, disabled: step === 1 }),
-      button('Step', stepTo(step + 1), { ...FORWARD, disabled: isAtEnd }),
-      button('Show all', stepTo(lines.length), { disabled: isAtEnd }),
+      control('Step back', stepTo(step - 1), { ...BACK, isOff: step === 1 }),
+      control('Step', stepTo(step + 1), { ...FORWARD, isOff: isAtEnd }),
+      control('Show all', stepTo(lines.length), { isOff: isAtEnd }),
       h('span', { class: 'muted' }, `Row ${step} of ${lines.length}`)),
     diagram(lanes, lines.slice(0, step), signal),
-    isAtEnd && h('div', { class: 'notice row' }, h('p', { class: 'closing grow' }, `${closing}.`), onward),
+    isAtEnd && h('div', { class: 'notice row end' }, h('p', { class: 'closing grow' }, `${closing}.`), onward),
   ];
 }
 
@@ -50,8 +51,8 @@ export async function search(parameters, signal) {
   const choice = picker('Planted bug', bugs, bug, name => go({ bug: name, step: null, playing: null }));
   const top = heading('Find a counter-example',
     'Plant a bug. Your browser tries every order of events, shortest first, until two values are chosen.');
-  const waiting = setTimeout(() => signal.aborted || fill(byId('page'), top, h('div', { class: 'row' }, choice),
-    h('label', { class: 'card' }, 'Searching …', h('progress'))));
+  const waiting = setTimeout(() => signal.aborted || showPage('search', [top, h('div', { class: 'row' }, choice),
+    h('label', { class: 'card' }, 'Searching …', h('progress'))]));
   const story = await counterExample(bug, signal).finally(() => clearTimeout(waiting));
   const onward = h('a', { href: `#play?bug=${bug}` }, 'Try it yourself');
   return [top, player(story, parameters, signal, { firstStep: Infinity, choice, onward })];

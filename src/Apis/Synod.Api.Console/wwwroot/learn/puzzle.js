@@ -1,9 +1,9 @@
 // The tasks beyond basic Paxos: the user chooses among the actions of a world of the explorer.
 import { button, byId, h, say } from './shared/dom.js';
-import { BACK, go, heading } from './controls.js';
+import { BACK, control, go, heading } from './controls.js';
 import { diagram } from './diagram.js';
 import { ask } from './engine.js';
-import { hintButton, quiz } from './quiz.js';
+import { goalBar, hintButton, news, quiz } from './quiz.js';
 
 const WITHOUT_BUG = 'These are the real classes, without the bug. No order of moves reaches the goal of the task.';
 
@@ -19,22 +19,24 @@ export async function puzzle(parameters, signal, task) {
     text: reword(line.text),
     kind: 'waiting',
     controls: button('Do', () => go({ moves: [...run.moves, name] }),
-      { class: 'small deliver', 'aria-label': `Do at ${lanes[line.lane]}: ${reword(line.text)}` }),
+      { class: 'small deliver', 'data-series': 'Do', 'aria-label': `Do at ${lanes[line.lane]}: ${reword(line.text)}` }),
   }));
   const prompt = { kind: 'now', text: offers.length ? 'What happens next?' : 'No move is left. Step back, or start again.' };
+  const isSolved = run.verdict === 'Solved';
 
-  say(byId('latest'), lines.at(-1)?.text ?? '');
+  say(byId('latest'), news(lines.at(-1), task, run.verdict));
   return [
     heading(task.title, isTask ? task.text : WITHOUT_BUG),
+    goalBar(isTask ? task : { goal: 'See what stops the same moves.' }, run.verdict, reword(run.chosen)),
     run.moves.length < wanted.length && h('p', { class: 'notice' }, `Only the first ${run.moves.length} moves are possible here.`),
-    run.isSolved && quiz(task, `#${task.world}?bug=none&moves=${[...run.start, ...run.moves]}`),
+    isSolved && quiz(task, `#${task.world}?bug=none&moves=${[...run.start, ...run.moves]}`),
     h('div', { class: 'processes' }, run.states.map((state, lane) => h('div', { class: 'card process' },
       h('div', {}, h('b', {}, lanes[lane]), ' ', h('span', { class: 'muted' }, task.roles[lane])),
       h('p', {}, reword(state).replace(', ', '\n'))))),
     h('div', { class: 'row' },
-      button('Step back', () => go({ moves: run.moves.slice(0, -1) }), { ...BACK, disabled: !run.moves.length }),
-      button('Start again', () => go({ moves: null }), { disabled: !run.moves.length }),
+      control('Step back', () => go({ moves: run.moves.slice(0, -1) }), { ...BACK, isOff: !run.moves.length }),
+      control('Start again', () => go({ moves: null }), { isOff: !run.moves.length }),
       isTask ? hintButton(run.solution, run.moves) : h('a', { href: task.next[0] }, task.next[1])),
-    diagram(lanes, run.isSolved ? lines : [...lines, prompt, ...offers], signal),
+    diagram(lanes, isSolved ? lines : [...lines, prompt, ...offers], signal),
   ];
 }
