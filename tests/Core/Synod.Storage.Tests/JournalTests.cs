@@ -26,6 +26,17 @@ public class JournalTests
     }
 
     [Fact]
+    public void A_record_waits_for_the_disk_only_until_its_sync_and_not_until_the_core_has_a_turn()
+    {
+        var world = World.Opened(World.NewMedium());
+        world.Post(2);
+        Assert.Equal((1UL, 0UL), world.Journal.Records);
+        world.Journal.Turn(world.Now);
+        Assert.Equal((2UL, 2UL), world.Journal.Records);
+        Assert.Equal(0UL, world.Persisted);
+    }
+
+    [Fact]
     public void All_waiting_batches_become_one_write_and_one_sync()
     {
         var world = World.Opened(World.NewMedium());

@@ -126,6 +126,7 @@ internal sealed class CoreActor
 
     private Instant Turn(Instant now, bool mayWaitForDisk)
     {
+        _host.BeginTurn(now, stepMax: _node.Options.Replica.HeartbeatInterval * 2);
         _host.TakeJournalEvents(now);
         if (Fault is not null)
         {

@@ -252,6 +252,9 @@ internal sealed class LogHost
     /// <summary>Counts a malformed packet that was not for the replica.</summary>
     public void CountMalformedPacket() => Counters.MalformedPackets++;
 
+    /// <inheritdoc cref="RecordOutbox.BeginTurn"/>
+    public void BeginTurn(Instant now, TimeSpan stepMax) => _records.BeginTurn(now, stepMax);
+
     /// <summary>Takes the events of the journal.</summary>
     public void TakeJournalEvents(Instant now)
     {

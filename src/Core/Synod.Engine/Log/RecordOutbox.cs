@@ -36,6 +36,9 @@ internal sealed class RecordOutbox(
     private int _recordsCounted;
     private long _bytesCounted;
 
+    /// <summary>When the last turn has begun.</summary>
+    private Instant _turnBegan;
+
     /// <summary>Every record up to this number is durable.</summary>
     public ulong PersistedUpTo { get; private set; } = output.LastRecord;
 
@@ -44,6 +47,20 @@ internal sealed class RecordOutbox(
 
     /// <summary>Whether there is room for more records, including those of this turn.</summary>
     public bool HasRoom => _unposted.Count <= UnpostedBatchesMax && BytesOfTurn() < TurnRecordBytesMax;
+
+    /// <summary>
+    /// A longer step from turn to turn means that the core was busy or had no processor. The rest of that step does not
+    /// count as a wait for the disk, because the journal may have got the records only at its end.
+    /// </summary>
+    public void BeginTurn(Instant now, TimeSpan stepMax)
+    {
+        var excess = now - _turnBegan - stepMax;
+        _turnBegan = now;
+        if (excess > TimeSpan.Zero && OldestUnsynced != Instant.Never)
+        {
+            OldestUnsynced = Instant.Min(OldestUnsynced + excess, now);
+        }
+    }
 
     /// <summary>The journal has made the records up to this number durable.</summary>
     public void Persisted(Instant now, ulong upTo)

@@ -74,6 +74,20 @@ internal sealed class Journal
     /// </summary>
     public Instant OldestUnsyncedSince => _writer.OldestUnsyncedSince;
 
+    /// <summary>
+    /// The last durable record, and the next one if the journal has got it. Only the disk delays that record, because
+    /// neither number depends on a turn of the core. Any thread may sample them.
+    /// </summary>
+    public (ulong Asked, ulong Durable) Records
+    {
+        get
+        {
+            var durable = _writer.SyncedUpTo;
+            var hasWork = OldestUnsyncedSince != Instant.Never || _mailboxes.Batches.Count > 0;
+            return (hasWork ? durable + 1 : durable, durable);
+        }
+    }
+
     /// <summary>The duration of each write and sync of records. Any thread may read it.</summary>
     public DurationHistogram SyncTimes => _writer.SyncTimes;
 

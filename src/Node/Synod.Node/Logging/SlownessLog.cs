@@ -41,6 +41,12 @@ internal static partial class SlownessLog
 
     [LoggerMessage(
         LogLevel.Warning,
+        "the processor is busy: the thread of the store {Store} computes without a pause, so requests wait. Send fewer "
+        + "or shorter scripts, spread the clients over the members, or give this one more processor time")]
+    public static partial void ProcessorBusy(this ILogger log, string store);
+
+    [LoggerMessage(
+        LogLevel.Warning,
         "a clock is wrong: that of {Member} is {Difference}. Synchronize the clocks of all machines, for example "
         + "with NTP")]
     public static partial void ClockDiffers(this ILogger log, string member, string difference);

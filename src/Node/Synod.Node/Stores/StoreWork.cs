@@ -4,7 +4,7 @@ using Synod.Paxos;
 namespace Synod.Node.Stores;
 
 /// <summary>A sample of the work of one store, for the <see cref="StallWatch"/>.</summary>
-/// <param name="Records">The last record of its journal, and the last durable one.</param>
+/// <param name="Records">See <see cref="Storage.Journals.Journal.Records"/>.</param>
 /// <param name="HasError">Whether a full disk or a fault explains why records wait.</param>
 /// <param name="IsApplyStalled">See <see cref="NodeStatus.IsApplyStalled"/>.</param>
 internal readonly record struct StoreWork(
@@ -22,14 +22,15 @@ internal readonly record struct StoreWork(
     public static StoreWork Of(StateMachineNode log)
     {
         var status = log.Status;
+        var records = log.Journal?.Records ?? default;
         return status.Fault is null
-            ? new(log.Records, HasError: status.NoSpace is not null, status.IsApplyStalled)
+            ? new(records, HasError: status.NoSpace is not null, status.IsApplyStalled)
             {
                 Requests = log.CommandNumbers,
                 RequestBytes = log.CommandBytes,
                 Leader = status.Leader,
             }
-            : new(log.Records, HasError: true);
+            : new(records, HasError: true);
     }
 }
 

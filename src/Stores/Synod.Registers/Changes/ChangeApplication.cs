@@ -14,7 +14,8 @@ namespace Synod.Registers.Changes;
 /// <summary>Computes the next value of a register from the current one and the changes that wait.</summary>
 internal sealed class ChangeApplication(
     RegisterOptions options, Configuration members, IChangeFunction function, ExpiryClock expiries,
-    BallotSource ballots, RegisterMemory memory, WaitingPlaces places, Horizons horizons, WatchedKeys watches)
+    BallotSource ballots, RegisterMemory memory, WaitingPlaces places, Horizons horizons, WatchedKeys watches,
+    TurnSlice slice)
 {
     /// <summary>The most changes of one round. The register keeps all their outcomes until the next round.</summary>
     private const int ChangesMax = 128;
@@ -56,7 +57,7 @@ internal sealed class ChangeApplication(
         var oldestOwn = OldestOwn(pending);
         key.InRound = 0;
         while (key.InRound < pending.Length && key.InRound < ChangesMax && pending[key.InRound].Wish != PeerWish.Turn
-            && (key.InRound == 0 || _content.KeptBytes <= RoundOutcomeBytesMax))
+            && (key.InRound == 0 || (_content.KeptBytes <= RoundOutcomeBytesMax && !slice.IsOver())))
         {
             ref var change = ref pending[key.InRound];
             if (!_mayHaveEnded && TimeToLiveRules.LacksAge(now, key, _content.ExpiryStamp)

@@ -17,6 +17,7 @@ internal sealed class ChangeRounds
 {
     private readonly RegisterContext _context;
     private readonly ChangeApplication _application;
+    private readonly ChangeEndings _endings;
     private readonly KeyTurns _turns;
     private readonly RoundTable _table;
     private readonly ChangeForwarding _forwarding;
@@ -26,17 +27,20 @@ internal sealed class ChangeRounds
     private readonly WholeValues _wholeValues;
     private readonly Action<KeyProposer> _continue;
 
+    /// <summary>Whether the last turn has left rounds that were due. Only the end of its slice does.</summary>
+    private bool _hasBacklog;
+
     public ChangeRounds(RegisterContext context, ChangeApplication application)
     {
-        var endings = new ChangeEndings(context, application);
+        _endings = new ChangeEndings(context, application);
         _context = context;
         _application = application;
         _turns = new KeyTurns(context);
         _table = new RoundTable(context, _turns);
-        _forwarding = new ChangeForwarding(context, application, endings);
+        _forwarding = new ChangeForwarding(context, application, _endings);
         _kinds = new RoundKinds(context, application);
-        _phases = new RoundPhases(context, _table, application, _forwarding, endings, _kinds, _turns);
-        _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, endings, _kinds);
+        _phases = new RoundPhases(context, _table, application, _forwarding, _endings, _kinds, _turns);
+        _timeouts = new RoundTimeouts(context, _table, _phases, _forwarding, _endings, _kinds);
         _wholeValues = new WholeValues(context, _table);
         _continue = _timeouts.Continue;
     }
@@ -48,7 +52,7 @@ internal sealed class ChangeRounds
     public double RepairBytes => _kinds.Repair.AverageBytes;
 
     /// <summary>When the next turn is due.</summary>
-    public Instant Next => _table.Attempts.NextDue;
+    public Instant Next => _hasBacklog ? _context.Now : _table.Attempts.NextDue;
 
     /// <summary>Whether this node has an unfinished change of a register.</summary>
     public bool Contains(ReadOnlySpan<byte> key, ulong hash) => _table.Find(key, hash) is not null;
@@ -152,7 +156,7 @@ internal sealed class ChangeRounds
     /// <summary>Discards the prepared ballots. The next change of each register begins with phase 1.</summary>
     public void DiscardPrepared() => _phases.DiscardPrepared();
 
-    /// <summary>Continues attempts that are due, and begins all rounds of this turn.</summary>
+    /// <summary>Continues attempts that are due, and begins rounds until the slice of this turn is over.</summary>
     /// <param name="persistedUpTo">
     /// The last durable record. A reply of this node's acceptor counts only after the record of its state is durable.
     /// </param>
@@ -161,13 +165,21 @@ internal sealed class ChangeRounds
         _table.Attempts.ContinueDue(_context.Now, _continue);
         do
         {
-            while (_table.TakeReady() is { } key)
+            while (MayBeginRound() && _table.TakeReady() is { } key)
             {
+                if (_hasBacklog)
+                {
+                    _endings.GiveUpOverdue(key); // Otherwise the wait would grow with the number of clients.
+                }
                 _phases.Begin(key, persistedUpTo);
             }
             _phases.TakeOwnReplies(persistedUpTo);
         }
-        while (_table.HasReady);
+        while (MayBeginRound());
+        _hasBacklog = _table.HasReady;
+        Check.That(!_hasBacklog || _context.Slice.IsOver());
+
+        bool MayBeginRound() => _table.HasReady && !_context.Slice.IsOver();
     }
 
     /// <summary>Ends all requests in progress.</summary>

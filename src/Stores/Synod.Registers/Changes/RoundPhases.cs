@@ -131,12 +131,26 @@ internal sealed class RoundPhases(
         var patience = application.Times.PatienceForAges(context.Now, key);
         if (patience <= TimeSpan.Zero)
         {
-            Propose(key);
+            ProposeWithinSlice(key);
         }
         else if (key.Stage != Stage.AwaitingAges)
         {
             key.Stage = Stage.AwaitingAges;
             table.Wait(key, patience);
+        }
+    }
+
+    /// <summary>One packet can complete phase 1 of many rounds. Some then propose in a later turn.</summary>
+    public void ProposeWithinSlice(KeyProposer key)
+    {
+        if (context.Slice.IsOver())
+        {
+            key.Stage = Stage.AwaitingAges;
+            table.Wait(key, TimeSpan.Zero);
+        }
+        else
+        {
+            Propose(key);
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class RoundTimeouts(
                 kinds.Of(key).Prepare(key, isRepeated: true);
                 break;
             case Stage.AwaitingAges:
-                phases.Propose(key);
+                phases.ProposeWithinSlice(key);
                 break;
             case Stage.Proposing:
                 kinds.Of(key).Accept(key, isRepeated: true);

@@ -53,7 +53,7 @@ internal sealed class RegisterActor
                 && context.Silence.IsSilent(node, since, context.Options.ResendAfter));
         var application = new ChangeApplication(
             context.Options, context.Members, function, context.Expiries, context.Ballots, context.Memory,
-            places, context.Horizons, context.Watches);
+            places, context.Horizons, context.Watches, context.Slice);
         context.Horizons.KeepOnly(context.Configuration);
         _rounds = new ChangeRounds(context, application);
         _reads = new ReadExchange(context, application, _rounds);

@@ -61,6 +61,8 @@ internal sealed record RegisterContext(
     /// <inheritdoc cref="RegisterEnvironment.IsGateOpen"/>
     public required Func<bool> IsGateOpen { get; init; }
 
+    public required TurnSlice Slice { get; init; }
+
     /// <summary>When a quorum has last completed a request of this node.</summary>
     public Instant? QuorumSeenAt { get; set; }
 

@@ -42,6 +42,7 @@ internal sealed class RegisterCore(
             storage.Expiries.Resume(now, storage.RunningTime);
         }
         TakeJournalEvents(now);
+        membership.Context?.Slice.BeginTurn();
         membership.Turn();
         membership.Context?.Memory.SetOwnLimit(bytesMax);
         var more = TakePeerEvents();

@@ -175,6 +175,7 @@ internal sealed class RegisterMembership(
         {
             Now = acceptor.Now,
             IsGateOpen = environment.IsGateOpen,
+            Slice = new TurnSlice(environment.Clock),
             Previous = _previous,
             FollowsRescan = _hasEndedRescan,
         };

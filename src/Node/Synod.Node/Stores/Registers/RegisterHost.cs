@@ -37,6 +37,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     private readonly IDataFiles _files;
     private readonly JournalWatch _watch;
     private readonly NextTurn _nextTurn = new();
+    private readonly BusyWatch _busy = new();
     private readonly ExpiryDates _dates;
     private RegisterTurns _turns = null!;
     private RelayHost? _relay;
@@ -77,7 +78,7 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     }
 
     /// <inheritdoc/>
-    public StoreWork Work => new(Node.Records, HasError: IsDiskFull || _turns.IsFaulted)
+    public StoreWork Work => new(Node.Journal?.Records ?? default, HasError: IsDiskFull || _turns.IsFaulted)
     {
         Requests = HasClients ? Node.Requests : default,
         RequestBytes = Node.RequestBytes,
@@ -219,7 +220,12 @@ internal sealed class RegisterHost : IHostedStore, IStoreShortage
     private Instant Turn(Instant now)
     {
         _nextTurn.Reached();
-        return _turns.Turn(now);
+        var next = _turns.Turn(now);
+        if (_busy.Take(now, _machine.Now))
+        {
+            _logger.ProcessorBusy(_place.Store.Text);
+        }
+        return next;
     }
 
     private void Faulted(IActor pump, Exception e) => _logger.PumpFaulted(e, pump.Name);

@@ -1,0 +1,82 @@
+using System.Globalization;
+using Synod.Registers.Requests;
+
+namespace Synod.Registers.Tests.Cluster;
+
+/// <summary>Many clients run changes that compute for 12 ms each, as scripts can.</summary>
+public sealed class SlowChangeTests
+{
+    private const int ChangeMilliseconds = 12;
+
+    private readonly SlowFunction _function = new();
+    private TimeSpan _longestStep;
+
+    [Theory]
+    [InlineData(1, 100)]
+    [InlineData(3, 100)]
+    [InlineData(5, 100)]
+    [InlineData(3, 1)]
+    [InlineData(5, 7)]
+    public void Turns_stay_short_and_each_change_happens_once(int voters, int keys)
+    {
+        var cluster = Start(voters);
+
+        var changes = Run(cluster, clients: 100, keys);
+
+        Assert.InRange(_longestStep.TotalMilliseconds, ChangeMilliseconds, 5 * ChangeMilliseconds);
+        Assert.All(changes, static change => Assert.Null(change.Failure));
+        Assert.Equal(100, Enumerable.Range(0, keys).Sum(key => cluster.Read(voters, KeyOf(key))!.Length));
+    }
+
+    [Fact]
+    public void Changes_that_find_no_time_are_refused_at_their_deadline_and_do_not_happen()
+    {
+        var cluster = Start(voters: 3);
+        var began = cluster.Now;
+
+        var changes = Run(cluster, clients: 1000, keys: 1000);
+
+        Assert.InRange(cluster.Now - began, TimeSpan.Zero, new RegisterOptions().RequestTimeout * 1.1);
+        Assert.Equal([null, RegisterFailure.TooManyRequests], changes.Select(static each => each.Failure).Distinct());
+        Assert.Null(cluster.Read(2, KeyOf(999)));
+    }
+
+    private static string KeyOf(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private TestCluster Start(int voters)
+    {
+        var cluster = new TestCluster(voters, function: _function);
+        cluster.Change(1, "first", "set x");
+        _function.Computes = () => cluster.Skip(ChangeMilliseconds);
+        return cluster;
+    }
+
+    private List<TestChange> Run(TestCluster cluster, int clients, int keys)
+    {
+        var changes = Enumerable.Range(0, clients)
+            .Select(client => cluster.Begin(1, KeyOf(client % keys), "append x")).ToList();
+        var before = cluster.Now;
+        cluster.Run(() =>
+        {
+            _longestStep = cluster.Now - before > _longestStep ? cluster.Now - before : _longestStep;
+            before = cluster.Now;
+            return changes.TrueForAll(static change => change.HasEnded);
+        });
+        return changes;
+    }
+
+    private sealed class SlowFunction : IChangeFunction
+    {
+        private readonly TextFunction _text = new();
+
+        public Action Computes { get; set; } = static () => { };
+
+        public ChangeResult Apply(in RegisterView current, ReadOnlySpan<byte> change)
+        {
+            Computes();
+            return _text.Apply(current, change);
+        }
+
+        public bool ReadsTimeToLive(ReadOnlySpan<byte> change) => false;
+    }
+}
