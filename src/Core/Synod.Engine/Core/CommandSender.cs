@@ -19,11 +19,19 @@ internal sealed class CommandSender(
 
     private static readonly TimeSpan RetryScan = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>
+    /// How long a command waits behind a full backlog. With the next scan, its client is refused within a second, and
+    /// still has the time to try again or elsewhere.
+    /// </summary>
+    private static readonly TimeSpan RoomPatience = TimeSpan.FromMilliseconds(800);
+
     private readonly record struct Unnumbered(CommandRequest Request, Instant Since);
 
     private readonly Outstanding _outstanding = new(options.OutstandingMax);
     private readonly Queue<Unnumbered> _unnumbered = new();
     private readonly ByteBlocks _blocks = new();
+
+    /// <summary>The bytes of the commands in <see cref="_unnumbered"/>, so 0 while it is empty.</summary>
     private long _unnumberedBytes;
     private ulong _session;
     private Instant _openAgainAt;
@@ -126,6 +134,7 @@ internal sealed class CommandSender(
             return false;
         }
         _unnumberedBytes -= waiting.Request.Command.Length;
+        Check.That(_unnumbered.Count > 0 || _unnumberedBytes == 0);
         return true;
     }
 
@@ -239,7 +248,8 @@ internal sealed class CommandSender(
             _givenUp++;
             batch.Expiries.Add(new Expiry(_session, s, failure));
         }
-        ExpireUnnumbered(now, options.RequestTimeout);
+        var waitsForRoom = _session != 0 && RoomPatience < options.RequestTimeout;
+        ExpireUnnumbered(now, waitsForRoom ? RoomPatience : options.RequestTimeout);
     }
 
     /// <summary>

@@ -104,12 +104,30 @@ public sealed class CommandSenderTests
         _sender.IsHeld = true;
         var waiting = Add(bytes: 100);
 
-        Pass(_log.Options.RequestTimeout - Step);
+        Pass(Step * 7);
         Assert.Equal(0, _sender.GivenUp);
+        Pass(Step * 3);
+        Assert.Equal(Failure.TooManyRequests, waiting.Ended.Failure);
+        Pass(_log.Options.RequestTimeout - (Step * 11));
+        Assert.Equal(1, _sender.GivenUp);
         Pass(Step * 2);
 
         Assert.Equal([new Expiry(Session, 1, Failure.TimedOut)], _batch.Expiries);
         Assert.Equal((Failure.TooManyRequests, 2, 0), (waiting.Ended.Failure, _sender.GivenUp, _sender.Bytes));
+    }
+
+    [Fact]
+    public void A_command_waits_its_whole_time_for_a_leader()
+    {
+        _board.Session = 0;
+        Pass(Step);
+        var waiting = Add(bytes: 1);
+
+        Pass(_log.Options.RequestTimeout - Step);
+        Assert.Null(waiting.Ended.Failure);
+        Pass(Step * 2);
+
+        Assert.Equal(Failure.NoLeader, waiting.Ended.Failure);
     }
 
     [Fact]
