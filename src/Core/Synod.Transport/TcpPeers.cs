@@ -88,6 +88,7 @@ internal sealed class TcpPeers : IPeerLinks
         ];
         foreach (var removed in _peers.Except(kept))
         {
+            _admission.Removed.Add(removed.Id);
             removed.Stop();
         }
         _peers = [.. kept.Concat(added).OrderBy(static peer => peer.Id)];

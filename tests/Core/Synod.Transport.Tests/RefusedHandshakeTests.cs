@@ -44,6 +44,18 @@ public sealed class RefusedHandshakeTests
         Assert.Empty(node.Events);
     }
 
+    [Fact]
+    public async Task A_member_that_was_just_removed_is_turned_away_without_an_error()
+    {
+        await using var world = new PeerWorld();
+        var node = world.Start(2, 2);
+        node.Peers.SetMembers(new Dictionary<NodeId, PeerAddress>());
+        using var caller = new RawPeer(node.Port);
+        caller.Write(HandshakeCodec.Write(RawPeer.HelloOf(1, 2)));
+        Assert.Empty(caller.ReadToEnd());
+        Assert.Equal(0, node.Log.CountOf("not in the member list"));
+    }
+
     /// <summary>After a change of members, the member with the number 2 may have the name n5.</summary>
     [Theory]
     [InlineData(2, 2)]

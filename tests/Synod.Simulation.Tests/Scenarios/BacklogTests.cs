@@ -25,7 +25,7 @@ public sealed class BacklogTests
             Assert.All(states, static state => Assert.Equal(0, state.FailuresTolerated));
             Assert.All(cluster.Members, member => Assert.Matches(
                 $@"^keys.* on {far.Settings.Name}: the line from {leader.Settings.Name} has a backlog of more than two "
-                    + @"seconds\. Wait, and stop no other member",
+                    + @"seconds\. Wait\. ",
                 Assert.Single(member.Process!.Life.Health.Weaknesses).Text));
             await cluster.World.Routines.DelayAsync(1000);
         }

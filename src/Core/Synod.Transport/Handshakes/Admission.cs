@@ -12,6 +12,8 @@ internal sealed class Admission(TcpPeersOptions options, Func<NodeId, Peer?> fin
 {
     private readonly HandshakeRules _rules = new(options, node => find(node) is not null);
 
+    public RemovedPeers Removed { get; } = new(options.Clock);
+
     /// <summary>Checks the Hello of an incoming connection. Returns null if it is accepted.</summary>
     public HandshakeRefusal? CheckInbound(in Hello hello, out Lane? lane)
     {

@@ -124,7 +124,11 @@ internal sealed class InboundHandshake
         var from = new NodeId(theirs.From);
         if (_admission.CheckInbound(theirs, out var lane) is { } ownRefusal)
         {
-            await RefuseAsync(socket, NameOf(theirs), ownRefusal).ConfigureAwait(false);
+            // Both nodes would log the refusal of a removed member as an error.
+            if (ownRefusal.Kind != RefusalKind.UnknownNode || !_admission.Removed.Contains(from))
+            {
+                await RefuseAsync(socket, NameOf(theirs), ownRefusal).ConfigureAwait(false);
+            }
             return null;
         }
         var ours = HandshakeCodec.Write(_admission.HelloTo(from, theirs.Lane));

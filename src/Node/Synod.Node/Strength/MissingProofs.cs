@@ -8,7 +8,7 @@ namespace Synod.Node.Strength;
 internal static class MissingProofs
 {
     private const string Unproved = "unproved";
-    private const string CheckMember = "Check the load and the log of this member, and stop no other member meanwhile.";
+    private const string CheckMember = "Check the load of the processor, and the log of this member.";
 
     /// <summary>The weaknesses of the members that run, as far as their own reports do not explain them.</summary>
     /// <param name="verdict">The verdict.</param>
@@ -55,12 +55,12 @@ internal static class MissingProofs
             .Where(store => sender is not null || proof.Of(store) is { Works: true, IsSlow: true })
             .Select(static store => store.Text).ToList();
         var step = sender is null ? "a step of a write" : $"a message of up to 16 KiB from {sender}";
-        var part = sender is null ? "this member and its disk" : "that line";
+        var part = sender is null ? "its processor and its disk" : "that line";
         if (stores.Count > 0)
         {
             yield return new Weakness(
                 stores, member.ToString(), "slow", $"{step} takes more than a third of a second",
-                $"Check the speed and the load of {part}, and stop no other member meanwhile.");
+                $"Check the speed and the load of {part}.");
         }
     }
 

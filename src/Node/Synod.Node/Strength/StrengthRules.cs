@@ -8,8 +8,8 @@ namespace Synod.Node.Strength;
 /// <summary>Turns the reports of the members into weaknesses. Status, console and metrics only show them.</summary>
 internal static class StrengthRules
 {
-    public const string Wait =
-        "Wait, and stop no other member meanwhile. If it makes no progress, remove the other causes.";
+    /// <summary>No remedy says whether another member may stop. Only the count of tolerated failures does.</summary>
+    public const string Wait = "Wait. If it makes no progress, remove the other causes.";
 
     /// <summary>
     /// Ends each remedy that can stop a running member. The drain decides when the operator acts, which can be long

@@ -24,8 +24,7 @@ public sealed class StrengthRulesTests
 
     [Fact]
     public void Stores_with_the_same_trouble_share_a_line() => Assert.Equal(
-        "registers, s3 on n1: has no vote yet. Wait, and stop no other member meanwhile. If it makes no progress, "
-        + "remove the other causes.",
+        "registers, s3 on n1: has no vote yet. Wait. If it makes no progress, remove the other causes.",
         Assert.Single(Of(
             MemberRole.Voter,
             [.. s_stores[1..].Select(name => new CopyReport(name, StoreCondition.Incomplete, "has no vote yet"))]))
