@@ -131,7 +131,9 @@ internal sealed class ZeoApi : IConnectionApi
     private async Task<KeyValuePair<string, Dictionary<string, object?>>> DescribeAsync(ZeoDatabase database)
     {
         var node = _groups[database.GroupName];
-        var (status, failure) = await node.QueryAsync(linearizable: false, _ => database.Hub.Describe().ToDictionary())
+        // Only a linearizable read waits until a new member has joined its cluster.
+        var (status, failure) = await node
+            .QueryAsync(linearizable: !node.Status.Serving, _ => database.Hub.Describe().ToDictionary())
             .ConfigureAwait(false);
         return new(database.Name, failure is null ? status : new() { ["fault"] = node.Fault ?? failure.ToString() });
     }
