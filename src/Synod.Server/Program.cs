@@ -1,6 +1,8 @@
 using System.Text;
 using Microsoft.Extensions.Hosting.WindowsServices;
 using Synod.Hosting.Limits;
+using Synod.Node.Limits;
+using Synod.Server.Actions;
 using Synod.Server.CommandLine;
 using Synod.Server.Commands;
 using Synod.Server.Locking;
@@ -16,6 +18,15 @@ if (args is not [LockCommand.Name, ..]) // Its command would inherit the limit.
 }
 if (args is [ServeCommand.Name, ..])
 {
+    // The node checks this too, but by then the runtime can have aborted for lack of a descriptor.
+    const int FilesMin = ClientLimits.ReservedFiles + ClientLimits.ConnectionsMin;
+    if (OpenFilesLimit.Read() is var files and < FilesMin)
+    {
+        await Console.Error.WriteLineAsync(
+            $"synod: cannot start: the limit of open files is {files}, and a node needs at least {FilesMin}; raise it "
+            + "(ulimit -n, LimitNOFILE)").ConfigureAwait(false);
+        return ExitCode.Failed;
+    }
     HeapBallast.Take();
 }
 if (OperatingSystem.IsWindows() && args is [ServeCommand.Name, ..] && WindowsServiceHelpers.IsWindowsService())

@@ -20,6 +20,17 @@ public sealed class ManyClientsTests(ITestOutputHelper output)
         Assert.True(cluster.Nodes[0].HasLine($"limits connections={2048 - 384 - 576} ", "open_files=2048"));
     }
 
+    [Theory]
+    [InlineData(64)]
+    [InlineData(128)]
+    public async Task A_server_with_too_few_file_descriptors_refuses_to_start_and_names_the_limit(int count)
+    {
+        var result = await RunningCommand.RunAsync(
+            "prlimit", $"--nofile={count}:{count}", await SynodExecutable.PathAsync(), "serve");
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains($"the limit of open files is {count}", result.Everything, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Without_free_file_descriptors_a_node_serves_on_and_takes_new_clients_when_others_leave()
     {
