@@ -129,6 +129,10 @@ internal sealed class RedisApi : IConnectionApi
     /// <inheritdoc/>
     public bool RunsInline => true;
 
+    /// <summary>Libraries recognize the words of Redis.</summary>
+    public byte[] EncodeRefusal(string reason) =>
+        System.Text.Encoding.ASCII.GetBytes($"-ERR max number of clients reached: {reason}\r\n");
+
     /// <inheritdoc/>
     public async Task ServeAsync(ConnectionContext connection)
     {

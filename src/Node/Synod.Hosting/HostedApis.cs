@@ -103,6 +103,7 @@ internal static class HostedApis
         MetricsUrls = [.. options.ListenMetricsUrls.Select(url => url.ToString())],
         Tls = tls.Clients,
         ConnectionsMax = limits.Clients.ConnectionsMax,
+        MemoryLimitsConnections = limits.Clients.MemoryLimitsConnections,
         StreamsPerConnectionMax = options.StreamsPerConnectionMax ?? HttpHostOptions.StreamsPerConnectionLimit,
         PingAfter = options.ClientPingAfter,
         PingTimeout = options.ClientPingTimeout,

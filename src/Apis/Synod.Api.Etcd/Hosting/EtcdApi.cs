@@ -113,6 +113,10 @@ internal sealed class EtcdApi : IHttpApi
     public Task? TryServe(HttpExchange exchange) => _services.Requests.TryServe(exchange);
 
     /// <inheritdoc/>
+    public bool IsForOperators(string path) =>
+        path.Split('/') is ["", "etcdserverpb.Maintenance" or "etcdserverpb.Cluster" or "etcdserverpb.Auth", _];
+
+    /// <inheritdoc/>
     public ConnectionDelegate InterceptHttp2(ConnectionDelegate kestrel) =>
         connection => SplitConnection.ServeAsync(connection, kestrel, _services.Direct);
 

@@ -70,6 +70,17 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
     /// <summary>The stream of that transport, if it waits in a poller.</summary>
     public PolledStream? Polled { get; private set; }
 
+    /// <summary>Whether it was opened above the limit of <see cref="ClientConnections"/>.</summary>
+    public bool IsSpare { get; private set; }
+
+    /// <summary>Call it before the connection is served.</summary>
+    public void MakeSpare(ConnectionRefusal refusal)
+    {
+        Paxos.Check.That(!IsSpare && !HasTransport);
+        IsSpare = true;
+        Features.Set(refusal);
+    }
+
     /// <summary>With this transport, a disconnect does not cancel <c>ConnectionClosed</c>. A read shows it.</summary>
     /// <param name="poller">Where reads wait; null for the runtime's thread for socket events.</param>
     public void UseOnDemandTransport(SocketPoller? poller = null)
@@ -145,7 +156,7 @@ internal sealed class ClientConnection : ConnectionContext, IConnectionSocketFea
             Polled.Interrupt();
             await Polled.DisposeAsync().ConfigureAwait(false);
         }
-        _clients.Leave();
+        _clients.Leave(this);
         await _closed.CancelAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }

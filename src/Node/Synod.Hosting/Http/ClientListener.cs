@@ -99,13 +99,9 @@ internal sealed class ClientListener(
                 await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
                 continue;
             }
-            if (!clients.TryEnter())
-            {
-                accepted.Dispose();
-                continue;
-            }
             if (Begin(accepted) is { } connection)
             {
+                await clients.EnterAsync(connection).ConfigureAwait(false);
                 return connection;
             }
         }
@@ -157,7 +153,6 @@ internal sealed class ClientListener(
         {
             // The client closed the connection before it was served.
             accepted.Dispose();
-            clients.Leave();
             return null;
         }
     }

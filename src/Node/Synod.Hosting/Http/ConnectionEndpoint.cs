@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Synod.Hosting.Threads;
 using Synod.Transport.Tls;
@@ -17,7 +18,7 @@ internal sealed class ConnectionEndpoint
         {
             // The API never calls the next delegate, which would be the HTTP server.
             _listening.Add(KestrelSetup.Listen(
-                kestrel, url, api.Scheme, tls, listen => listen.Use(_ => connection => api.ServeAsync(connection)),
+                kestrel, url, api.Scheme, tls, listen => listen.Use(_ => ServeAsync),
                 isOnDemand: api.RunsInline, poller));
         }
     }
@@ -28,4 +29,20 @@ internal sealed class ConnectionEndpoint
     internal IConnectionApi Api { get; }
 
     internal IReadOnlyList<ListenAddress> Listening => _listening;
+
+    private Task ServeAsync(ConnectionContext connection) => connection.Features.Get<ConnectionRefusal>() is { } refusal
+        ? RefuseAsync(connection, refusal)
+        : Api.ServeAsync(connection);
+
+    private async Task RefuseAsync(ConnectionContext connection, ConnectionRefusal refusal)
+    {
+        try
+        {
+            await connection.Transport.Output.WriteAsync(Api.EncodeRefusal(refusal.Reason)).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // The client has disconnected, so it needs no reason.
+        }
+    }
 }

@@ -36,6 +36,14 @@ internal sealed class HttpApplication(IReadOnlyList<IHttpApi> apis, IReadOnlyDic
     /// <inheritdoc/>
     public Task ProcessRequestAsync(HttpExchange context)
     {
+        if (context.Http.Features.Get<ConnectionRefusal>() is { } refusal)
+        {
+            if (!IsOfOperator(context.Http))
+            {
+                return refusal.AnswerAsync(context.Http);
+            }
+            refusal.NoteOperator();
+        }
         if (HasDedicatedApis && context.Http.Features.Get<IDedicatedHttpApi>() is { } dedicated)
         {
             return dedicated.ServeAsync(context.Http);
@@ -54,4 +62,8 @@ internal sealed class HttpApplication(IReadOnlyList<IHttpApi> apis, IReadOnlyDic
         }
         return _limit.ServeAsync(http, request => PlainPage.ServeAsync(_pages, request));
     }
+
+    private bool IsOfOperator(HttpContext http) =>
+        http.Features.Get<IDedicatedHttpApi>() is null && http.Request.Path.Value is { } path
+        && (_pages.ContainsKey(path) || _apis.Any(api => api.IsForOperators(path)));
 }

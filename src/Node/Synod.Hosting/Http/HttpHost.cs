@@ -65,7 +65,10 @@ internal sealed class HttpHost : IAsyncDisposable
             LevelOf = static (id, level) => id.Name == "Http2DisabledWithHttp1AndNoTls" ? LogLevel.Debug : level,
         };
         var kestrel = KestrelSetup.OptionsFor(options, _apis, out _addresses);
-        Connections = new ClientConnections(options.ConnectionsMax, Time, _log);
+        Connections = new ClientConnections(options.ConnectionsMax, Time, _log)
+        {
+            IsLimitedByMemory = options.MemoryLimitsConnections,
+        };
         _sockets = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions
             {

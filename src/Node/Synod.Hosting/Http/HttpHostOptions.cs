@@ -27,10 +27,13 @@ internal sealed record HttpHostOptions
     public IReadOnlyList<string> MetricsUrls { get; init; } = [];
 
     /// <summary>
-    /// The most client connections; more are closed at once. The limit must leave file descriptors for everything else
-    /// that the process opens.
+    /// The most client connections; see <see cref="ClientConnections"/>. The limit must leave file descriptors for
+    /// everything else that the process opens.
     /// </summary>
     public int ConnectionsMax { get; init; } = 10_000;
+
+    /// <summary>Whether a refusal names the memory as the reason. Otherwise it names the open files.</summary>
+    public bool MemoryLimitsConnections { get; init; }
 
     /// <summary>The most connections that are WebSockets.</summary>
     public int WebSocketsMax { get; init; } = 1_000;

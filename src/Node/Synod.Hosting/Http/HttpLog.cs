@@ -14,11 +14,8 @@ internal static partial class HttpLog
     [LoggerMessage(LogLevel.Information, "Client connections are closed.")]
     public static partial void Closed(this ILogger log);
 
-    [LoggerMessage(
-        LogLevel.Warning,
-        "New client connections are refused: {Max} are open, the most that the limit of open files and memory allow. "
-        + "Raise the limit (LimitNOFILE, ulimit -n) or close unused connections ({Refused} refused since the start).")]
-    public static partial void ConnectionsRefused(this ILogger log, int max, long refused);
+    [LoggerMessage(LogLevel.Warning, "New client connections are refused: {Reason} ({Refused} since the start).")]
+    public static partial void ConnectionsRefused(this ILogger log, string reason, long refused);
 
     [LoggerMessage(
         LogLevel.Warning,

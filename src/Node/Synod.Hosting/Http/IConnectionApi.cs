@@ -21,6 +21,9 @@ internal interface IConnectionApi : IAsyncDisposable
     /// </summary>
     bool RunsInline => false;
 
+    /// <summary>What a client above the limit of connections gets; nothing if the protocol has no such error.</summary>
+    byte[] EncodeRefusal(string reason) => [];
+
     /// <summary>Serves a connection until it ends. The connection is closed after that.</summary>
     Task ServeAsync(ConnectionContext connection);
 }

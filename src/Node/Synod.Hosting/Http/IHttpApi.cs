@@ -22,6 +22,9 @@ internal interface IHttpApi : IAsyncDisposable
     /// </returns>
     Task? TryServe(HttpExchange exchange);
 
+    /// <summary>Whether operators need this path, so that it is served above the limit of connections.</summary>
+    bool IsForOperators(string path) => false;
+
     /// <summary>
     /// Lets the API serve streams of HTTP/2 connections before Kestrel sees them. Kestrel adds nothing to the client's
     /// header table, so the API can write responses between Kestrel's frames. The connection's transport can behave as

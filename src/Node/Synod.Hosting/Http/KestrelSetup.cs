@@ -69,7 +69,11 @@ internal static class KestrelSetup
                 listen.Use(next =>
                 {
                     var intercepted = apis.Aggregate(next, static (http2, api) => api.InterceptHttp2(http2));
-                    return PrefaceDetection.Middleware(next, intercepted, isHttp2OnDemand: intercepted != next);
+                    var regular = PrefaceDetection.Middleware(next, intercepted, isHttp2OnDemand: intercepted != next);
+                    // An intercepted request would pass the refusal in HttpApplication.
+                    var spare = PrefaceDetection.Middleware(next, next);
+                    return connection =>
+                        connection.Features.Get<ConnectionRefusal>() is null ? regular(connection) : spare(connection);
                 });
             }, protocols: TlsMiddleware.Http2First));
         }

@@ -38,7 +38,7 @@ internal static class LimitRules
             LimitKind.Heap => Bytes("memory", "the heap of its process", "Give the process more memory." + DrainFirst),
             LimitKind.Connections => Count(
                 "connections", "its limit of client connections",
-                "Find the client with many connections, or raise the limit of open files and the memory." + DrainFirst),
+                "Find the client with many connections, or raise the limit that the member's log names." + DrainFirst),
             LimitKind.OpenFiles => Count(
                 "open_files", "its limit of open files",
                 "Raise that limit, for example with LimitNOFILE." + DrainFirst),

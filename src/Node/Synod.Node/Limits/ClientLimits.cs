@@ -13,7 +13,7 @@ internal readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMa
     /// <summary>
     /// File descriptors for everything except clients and peers. A running node has about 180: two for each loaded
     /// assembly, then journal, snapshots and log. Further APIs add their own, and unfinished handshakes of peers add
-    /// 64. The .NET runtime ends the process when it cannot get a file descriptor.
+    /// 64, and spare connections 32. The .NET runtime ends the process when it cannot get a file descriptor.
     /// </summary>
     public const int ReservedFiles = 384;
 
@@ -31,6 +31,9 @@ internal readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMa
     /// <summary>Connections, calls and watchers may each use one sixteenth of the memory.</summary>
     private const int MemoryShare = 16;
 
+    /// <summary>Whether the memory decides <see cref="ConnectionsMax"/>. Otherwise the open files do.</summary>
+    public bool MemoryLimitsConnections { get; private init; }
+
     /// <summary>Derives the limits.</summary>
     /// <param name="openFiles">The limit on file descriptors of the process.</param>
     /// <param name="memoryBytes">The memory that the process may use.</param>
@@ -46,7 +49,10 @@ internal readonly record struct ClientLimits(int ConnectionsMax, int OpenCallsMa
             $"the limit of open files is {openFiles}, and a node needs at least {reserved + ConnectionsMin}; ")
             + "raise it (ulimit -n, LimitNOFILE)";
         return problem is not null ? null : new ClientLimits(
-            (int)Math.Min(connections, AtMost(BytesPerConnection)), AtMost(BytesPerCall), AtMost(BytesPerWatcher));
+            (int)Math.Min(connections, AtMost(BytesPerConnection)), AtMost(BytesPerCall), AtMost(BytesPerWatcher))
+        {
+            MemoryLimitsConnections = AtMost(BytesPerConnection) < connections,
+        };
 
         int AtMost(long bytesEach) => CountFor(memoryBytes, bytesEach);
     }

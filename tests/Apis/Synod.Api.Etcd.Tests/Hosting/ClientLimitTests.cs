@@ -11,6 +11,7 @@ namespace Synod.Api.Etcd.Tests;
 public sealed class ClientLimitTests
 {
     private const string WatchPath = "/etcdserverpb.Watch/Watch";
+    private const string PutPath = "/etcdserverpb.KV/Put";
     private const string LockPath = "/v3lockpb.Lock/Lock";
 
     [Fact]
@@ -60,31 +61,31 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Above_the_limit_new_connections_are_closed_and_existing_ones_continue()
+    [Trait("Category", "Slow")]
+    public async Task Above_the_limit_new_clients_get_the_reason_while_operators_and_old_clients_are_served()
     {
         await using var api = await RunningApi.OpenAsync(
             http: new HttpHostOptions { ListenUrls = ["http://127.0.0.1:0"], ConnectionsMax = 3 });
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("a") };
         await api.Client.PutAsync("a", "1");
-        var others = new List<Socket> { await ConnectAsync(api), await ConnectAsync(api) };
-        for (var i = 0; i < 20; i++)
+        var others = new List<Socket>();
+        while (others.Count < 3 + ClientConnections.SparesMax)
         {
-            using var refused = await ConnectAsync(api);
-            Assert.Equal(0, await ReceiveAsync(refused));
+            others.Add(await ConnectAsync(api));
         }
+        Assert.Equal(0, await ReceiveAsync(others[2])); // The oldest spare connection makes room for the last.
+        using var late = new GrpcClient(api.Address);
+        await late.CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser);
+        var refused = await late.FailAsync(PutPath, put);
+        Assert.Equal(14, refused.Code);
+        Assert.Contains("its limit of open files", refused.Message, StringComparison.Ordinal);
         await api.Client.PutAsync("a", "2");
         others.ForEach(socket => socket.Dispose());
         await Eventually.HoldsAsync(async () =>
         {
             using var client = new GrpcClient(api.Address);
-            try
-            {
-                await client.PutAsync("a", "3");
-                return true;
-            }
-            catch (HttpRequestException)
-            {
-                return false; // The API has not detected the closed connections yet.
-            }
+            var (ending, _) = await client.SendAsync(PutPath, GrpcClient.Frame(put.ToByteArray()));
+            return ending.Code == 0; // The API needs time to detect the closed connections.
         });
     }
 

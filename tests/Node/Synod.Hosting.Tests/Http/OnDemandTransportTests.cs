@@ -112,6 +112,7 @@ public abstract class OnDemandTransportTests(bool isPolled) : IAsyncLifetime
         using var transports = new SocketConnectionContextFactory(new(), NullLogger.Instance);
         var clients = new ClientConnections(1, TimeProvider.System, NullLogger.Instance);
         await using var connection = new ClientConnection(await listener.AcceptAsync(), transports, clients);
+        await clients.EnterAsync(connection);
         _ = PrefaceDetection.Middleware(_ => throw new InvalidOperationException(), _api.ServeAsync, true)(connection);
         await _client.SendAsync(Encoding.ASCII.GetBytes(Preface[..10]));
         await UntilAsync(() => connection.HasTransport);

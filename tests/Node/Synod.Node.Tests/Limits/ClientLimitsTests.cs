@@ -35,6 +35,12 @@ public sealed class ClientLimitsTests
         Assert.Equal(openFiles - ClientLimits.ReservedFiles - (groups * granted), limits.ConnectionsMax);
     }
 
+    [Theory]
+    [InlineData(65_536, true)]
+    [InlineData(1024, false)]
+    public void The_lower_limit_of_connections_is_named(int openFiles, bool isMemory) => Assert.Equal(
+        isMemory, ClientLimits.Derive(openFiles, Gigabyte / 2, members: 3, out _)!.Value.MemoryLimitsConnections);
+
     [Fact]
     public void Too_few_file_descriptors_are_refused_with_the_number_that_is_needed()
     {
