@@ -191,14 +191,14 @@ REGISTER_BUGS = [
          "context.Outbox.Send(from, context.RecordOfPromise(hash), lane);",
          "context.Outbox.Send(from, BUG ? 0 : context.RecordOfPromise(hash), lane);")]),
     ("forwarded change runs twice", "a register does not recognize a change that it keeps", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "if (kept.Id == id)", "if (kept.Id == id && !BUG)")]),
+        (REGISTERS + "Changes/ChangeRecords.cs", "if (kept.Id == id)", "if (kept.Id == id && !BUG)")]),
     ("forwarded change without a record", "a forwarded change that writes nothing is not kept", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "change.WasForwarded || change.Request is null;",
+        (REGISTERS + "Changes/ChangeRecords.cs", "change.WasForwarded || change.Request is null;",
          "change.WasForwarded || (change.Request is null && !BUG);")]),
     ("new number without proof", "a change gets a new number because of a value that was never chosen", [
         (REGISTERS + "Changes/RoundPhases.cs", "        key.WasRefused = true;\n        key.Proposer.Abandon();",
          "        key.WasRefused = true;\n"
-         "        if (key.Stage == Stage.Proposing && BUG) { application.Renumber(key); }\n"
+         "        if (key.Stage == Stage.Proposing && BUG) { application.Records.Renumber(key); }\n"
          "        key.Proposer.Abandon();")]),
     ("time to live of another value", "a version identifies the time to live, although competing proposals can share it", [
         (REGISTERS + "Changes/TimeToLiveRules.cs", "var stamp = flags | ExpiryStamp.Of(ballot);",
@@ -286,7 +286,7 @@ REGISTER_BUGS = [
         (REGISTERS + "Messages/PacketReader.cs", "if (!reader.IsBad && !context.IsChanging &&",
          "if (!reader.IsBad && (!context.IsChanging || BUG) &&")]),
     ("horizon: dead value counts", "a proposer continues with a value whose tombstone was removed", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "key.Proposer.ValueBallot, key.Horizon))",
+        (REGISTERS + "Changes/ContentUpkeep.cs", "key.Proposer.ValueBallot, key.Horizon))",
          "key.Proposer.ValueBallot, key.Horizon) && !BUG)")]),
     ("horizon: dead basis counts", "an acceptor takes a conditional Accept that is based on a dead value", [
         (REGISTERS + "Core/RegisterAcceptor.cs", "Horizons.State.OfAbsent))", "Horizons.State.OfAbsent) && !BUG)")]),
@@ -321,10 +321,10 @@ REGISTER_BUGS = [
         (REGISTERS + "Membership/RegisterMembership.cs", "_durableAfter = storage.Records.AddMembership(state);",
          "_durableAfter = storage.Records.AddMembership(state) * (BUG ? 0UL : 1UL);")]),
     ("horizon: change runs twice", "a node that was not asked repeats a change whose record was removed", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "change.RisesBefore != horizons.Rises)",
+        (REGISTERS + "Changes/ChangeRecords.cs", "change.RisesBefore != horizons.Rises)",
          "change.RisesBefore != horizons.Rises && !BUG)")]),
     ("horizon: watch sees nothing", "a watch of a node that was not asked takes a removed register for unchanged", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "!watches.HasOlder(key.Hash, horizons.Rises))",
+        (REGISTERS + "Changes/ContentUpkeep.cs", "!watches.HasOlder(key.Hash, horizons.Rises))",
          "!watches.HasOlder(key.Hash, horizons.Rises) || BUG)")]),
     ("horizon: repeated in one message", "a repeated change of an empty register gets a conditional Accept", [
         (REGISTERS + "Changes/RoundPhases.cs", "!(key.HasSentChanges ||", "!((key.HasSentChanges && !BUG) ||")]),
@@ -460,8 +460,8 @@ TRANSACTION_BUGS = [
         (REGISTERS + "Changes/ChangeApplication.cs", "if (_content.Transactions.Intent is not null)",
          "if (_content.Transactions.Intent is { } held && (held.Write is not null || !BUG))")]),
     ("transaction: expiry under an intent", "a register expires while a transaction holds it", [
-        (REGISTERS + "Changes/ChangeApplication.cs", "|| _content.Transactions.Intent is not null)",
-         "|| (_content.Transactions.Intent is not null && !BUG))")]),
+        (REGISTERS + "Changes/ContentUpkeep.cs", "|| content.Transactions.Intent is not null)",
+         "|| (content.Transactions.Intent is not null && !BUG))")]),
     ("transaction: one pass", "a read of several registers does not compare two passes", [
         (REGISTERS + "Transactions/StateReads.cs", "return _before is not null;",
          "return _before is not null || BUG;")]),

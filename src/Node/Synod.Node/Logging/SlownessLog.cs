@@ -42,7 +42,7 @@ internal static partial class SlownessLog
     [LoggerMessage(
         LogLevel.Warning,
         "the processor is busy: the thread of the store {Store} computes without a pause, so requests wait. Send fewer "
-        + "or shorter scripts, spread the clients over the members, or give this one more processor time")]
+        + "requests or shorter scripts, spread the clients over the members, or give this one more processor time")]
     public static partial void ProcessorBusy(this ILogger log, string store);
 
     [LoggerMessage(

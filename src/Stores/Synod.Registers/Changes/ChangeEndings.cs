@@ -17,7 +17,7 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
         if (key.InRound > 0 && key.Pending[key.InRound - 1].IsOvertakenOwn)
         {
             key.InRound--; // It takes part in the next round, with a new number.
-            application.Renumber(key);
+            application.Records.Renumber(key);
         }
         foreach (ref readonly var change in key.Pending[..key.InRound])
         {

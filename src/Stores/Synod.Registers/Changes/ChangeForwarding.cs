@@ -37,7 +37,7 @@ internal sealed class ChangeForwarding(
     public bool TryForward(KeyProposer key, in RegisterState state, NodeId owner)
     {
         var pending = key.Pending;
-        if (!application.Keeps(state.AcceptedValue, pending[0].Id))
+        if (!application.Records.Keeps(state.AcceptedValue, pending[0].Id))
         {
             return false; // The other node would decline it.
         }
@@ -45,7 +45,7 @@ internal sealed class ChangeForwarding(
         {
             return false; // Only a round of this node shows the watch that its register can have been removed.
         }
-        var forgetBelow = ChangeApplication.OldestOwn(pending);
+        var forgetBelow = ChangeRecords.OldestOwn(pending);
         var count = 0;
         while (count < pending.Length && count < ChangesMax && pending[count] is
             { IsChange: true, Request: not (null or StepRequest { StaysHere: true }), WasForwarded: false })
@@ -85,7 +85,7 @@ internal sealed class ChangeForwarding(
         {
             context.Counters.BasesMissed++;
             key.WaitsSince = context.Now;
-            Send(key, key.Awaited, change, ChangeApplication.OldestOwn(key.Pending), patch: null);
+            Send(key, key.Awaited, change, ChangeRecords.OldestOwn(key.Pending), patch: null);
         }
     }
 

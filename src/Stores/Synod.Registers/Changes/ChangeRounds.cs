@@ -72,7 +72,7 @@ internal sealed class ChangeRounds
     /// <summary>Continues a round that waits for ages, if it has enough of them.</summary>
     public void AgeArrived(ulong ticket)
     {
-        if (_table.Find(ticket) is { Stage: Stage.AwaitingAges } key)
+        if (_table.Find(ticket) is { Stage: Stage.Prepared } key)
         {
             _phases.ProposeOrAwaitAges(key);
         }
@@ -167,8 +167,9 @@ internal sealed class ChangeRounds
         {
             while (MayBeginRound() && _table.TakeReady() is { } key)
             {
-                if (_hasBacklog)
+                if (_context.Slice.IsScarce(_context.Now))
                 {
+                    LongTransfers.Prolong(_context, key);
                     _endings.GiveUpOverdue(key); // Otherwise the wait would grow with the number of clients.
                 }
                 _phases.Begin(key, persistedUpTo);

@@ -16,8 +16,8 @@ internal enum Stage : byte
     /// <summary>For promises.</summary>
     Preparing,
 
-    /// <summary>For a bound on the age of the time to live. Phase 1 is complete.</summary>
-    AwaitingAges,
+    /// <summary>For a bound on the age of the time to live, or for the processor. Phase 1 is complete.</summary>
+    Prepared,
 
     /// <summary>For acceptances.</summary>
     Proposing,

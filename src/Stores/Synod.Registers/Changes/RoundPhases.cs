@@ -133,9 +133,9 @@ internal sealed class RoundPhases(
         {
             ProposeWithinSlice(key);
         }
-        else if (key.Stage != Stage.AwaitingAges)
+        else if (key.Stage != Stage.Prepared)
         {
-            key.Stage = Stage.AwaitingAges;
+            key.Stage = Stage.Prepared;
             table.Wait(key, patience);
         }
     }
@@ -145,7 +145,7 @@ internal sealed class RoundPhases(
     {
         if (context.Slice.IsOver())
         {
-            key.Stage = Stage.AwaitingAges;
+            key.Stage = Stage.Prepared;
             table.Wait(key, TimeSpan.Zero);
         }
         else

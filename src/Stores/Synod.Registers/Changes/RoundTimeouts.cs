@@ -24,7 +24,7 @@ internal sealed class RoundTimeouts(
         table.Wait(key, context.Options.ResendAfter);
         switch (key.Stage)
         {
-            case Stage.Preparing or Stage.AwaitingAges or Stage.Proposing when key.WasRefused:
+            case Stage.Preparing or Stage.Prepared or Stage.Proposing when key.WasRefused:
             case Stage.Proposing when key.Basis is not null && !context.Peers.AllowConditionalAccepts:
                 phases.BackOff(key);
                 break;
@@ -34,7 +34,7 @@ internal sealed class RoundTimeouts(
             case Stage.Preparing:
                 kinds.Of(key).Prepare(key, isRepeated: true);
                 break;
-            case Stage.AwaitingAges:
+            case Stage.Prepared:
                 phases.ProposeWithinSlice(key);
                 break;
             case Stage.Proposing:

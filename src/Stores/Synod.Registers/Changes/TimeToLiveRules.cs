@@ -44,7 +44,7 @@ internal sealed class TimeToLiveRules(RegisterOptions options, IChangeFunction f
         !key.Ages.IsBounded(now, key.Key.Span, key.Hash, stamp);
 
     public bool ReadsTimeToLive(in PendingChange change) => change.IsChange
-        ? ChangeApplication.ChangeOf(change) is { } bytes && function.ReadsTimeToLive(bytes.Span)
+        ? ChangeComputation.ChangeOf(change) is { } bytes && function.ReadsTimeToLive(bytes.Span)
         : change.Request is ReadRequest { NeedsAge: true };
 
     /// <summary>

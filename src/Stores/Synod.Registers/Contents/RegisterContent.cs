@@ -63,6 +63,9 @@ internal sealed class RegisterContent
     /// <summary>The intent and the commit records.</summary>
     public TransactionState Transactions { get; set; }
 
+    /// <summary>The version of a write in the round with this number.</summary>
+    public ulong NextVersion(ulong round) => Math.Max(Version, round) + 1;
+
     /// <summary>The intent and the commit records of a well-formed value.</summary>
     public static TransactionState TransactionsOf(Value? value)
     {

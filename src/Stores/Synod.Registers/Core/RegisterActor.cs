@@ -51,9 +51,7 @@ internal sealed class RegisterActor
             context.Options.ForwardPatience, node => context.Owners.TimeOfRequest(node, context.Self),
             (node, since) => node != context.Self
                 && context.Silence.IsSilent(node, since, context.Options.ResendAfter));
-        var application = new ChangeApplication(
-            context.Options, context.Members, function, context.Expiries, context.Ballots, context.Memory,
-            places, context.Horizons, context.Watches, context.Slice);
+        var application = new ChangeApplication(context, function, places);
         context.Horizons.KeepOnly(context.Configuration);
         _rounds = new ChangeRounds(context, application);
         _reads = new ReadExchange(context, application, _rounds);

@@ -42,7 +42,7 @@ internal sealed class RegisterCore(
             storage.Expiries.Resume(now, storage.RunningTime);
         }
         TakeJournalEvents(now);
-        membership.Context?.Slice.BeginTurn();
+        membership.Context?.Slice.Begin();
         membership.Turn();
         membership.Context?.Memory.SetOwnLimit(bytesMax);
         var more = TakePeerEvents();
@@ -52,7 +52,9 @@ internal sealed class RegisterCore(
         membership.Actor?.CatchUp.IsPaused = NoSpace is not null;
         catchUps.Begin(membership.Actor?.CatchUp);
         var next = Instant.Min(acceptor.ForgetPromises(), storage.Expiries.CountStop(now));
+        membership.Context?.Slice.Begin();
         membership.Transactions.Turn();
+        membership.Context?.Slice.Begin();
         next = Instant.Min(next, membership.Actor?.Turn(storage.Records.PersistedUpTo) ?? Instant.Never);
         catchUps.End(membership.Actor?.CatchUp);
         next = Instant.Min(next, membership.Transactions.Next);

@@ -11,6 +11,9 @@ internal sealed class ClientTransaction(
     private long _heldBytes;
     private ulong[] _pinned = [];
 
+    /// <summary>Since when its computation waits for the processor, or null. It is never in the future.</summary>
+    private Instant? _postponedAt;
+
     public TransactionRequest Request => request;
 
     public Instant Deadline { get; private set; } = deadline;
@@ -94,6 +97,18 @@ internal sealed class ClientTransaction(
         return waits;
     }
 
+    /// <summary>Whether other computations have used the slice of this turn. Then the owner continues later.</summary>
+    public bool WaitsForProcessor(StepOwner owner)
+    {
+        var waits = Place is not null && exchange.Serving?.Context.Slice.IsOver() == true;
+        if (waits)
+        {
+            _postponedAt ??= exchange.Now;
+            exchange.Postpone(owner);
+        }
+        return waits;
+    }
+
     /// <summary>Returns null, or why the results cannot be written.</summary>
     public RegisterFailure? Compute(RegisterView[] states, out IReadOnlyList<ChangeResult>? results)
     {
@@ -102,6 +117,14 @@ internal sealed class ClientTransaction(
         {
             results = null; // The client has a failure, so the transaction must not commit.
             return RegisterFailure.NotServing;
+        }
+        var waited = exchange.Now - (_postponedAt ?? exchange.Now);
+        Check.That(waited >= TimeSpan.Zero);
+        _postponedAt = null;
+        if (waited > (Deadline - request.Arrival) / 2)
+        {
+            results = null; // Otherwise each transaction of a long queue would compute, and then time out.
+            return RegisterFailure.TooManyRequests;
         }
         try
         {

@@ -1,4 +1,5 @@
 using Synod.Paxos;
+using Synod.Registers.Core;
 using Synod.Registers.Requests;
 
 namespace Synod.Registers.Transactions;
@@ -13,7 +14,13 @@ internal sealed class Continuations
     /// <summary>The transactions that wait for a computation on another thread.</summary>
     private readonly List<StepOwner> _computing = [];
 
-    public bool AreDue => _ended.Count > 0;
+    /// <summary>
+    /// The transactions that wait for the processor, the oldest first. <see cref="Run"/> leaves some only if its slice
+    /// is over.
+    /// </summary>
+    private readonly Queue<StepOwner> _postponed = new();
+
+    public bool AreDue => _ended.Count > 0 || _postponed.Count > 0;
 
     /// <summary>When <see cref="WakeComputing"/> is due; never if nothing waits for a computation.</summary>
     public Instant CheckAt { get; private set; } = Instant.Never;
@@ -28,6 +35,8 @@ internal sealed class Continuations
         CheckAt = Instant.Min(CheckAt, now + ResultsCheckEvery);
     }
 
+    public void Postpone(StepOwner owner) => _postponed.Enqueue(owner);
+
     public void WakeComputing()
     {
         _computing.ForEach(owner => _ended.Enqueue((owner, null)));
@@ -35,8 +44,13 @@ internal sealed class Continuations
         CheckAt = Instant.Never;
     }
 
-    public void Run()
+    /// <param name="slice">It limits only computations, because other steps are short. Null means no limit.</param>
+    public void Run(TurnSlice? slice)
     {
+        while (_postponed.Count > 0 && slice?.IsOver() != true)
+        {
+            _postponed.Dequeue().Continue();
+        }
         while (_ended.TryDequeue(out var ended))
         {
             if (ended.Request is not null)
@@ -46,5 +60,6 @@ internal sealed class Continuations
             }
             ended.Owner.Continue();
         }
+        Check.That(_postponed.Count == 0 || slice?.IsOver() == true);
     }
 }

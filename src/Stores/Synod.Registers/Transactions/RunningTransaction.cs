@@ -175,6 +175,10 @@ internal sealed class RunningTransaction : StepOwner
             _isSlow = true;
             return false;
         }
+        if (_failure is null && _client.WaitsForProcessor(this))
+        {
+            return false;
+        }
         _failure ??= _client.Compute(states, out _results);
         for (var register = 0; _failure is null && register < _results?.Count; register++)
         {

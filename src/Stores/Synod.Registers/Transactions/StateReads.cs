@@ -111,7 +111,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
         else if (_reads.Failure is not null || _isCompared || states.Length == 1 || IsUnchanged(states))
         {
             _isSnapshot = _reads.Failure is null;
-            if (_isSnapshot && client.WaitsForResults(this, states))
+            if (_isSnapshot && (client.WaitsForResults(this, states) || client.WaitsForProcessor(this)))
             {
                 return;
             }

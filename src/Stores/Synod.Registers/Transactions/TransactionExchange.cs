@@ -179,6 +179,8 @@ internal sealed class TransactionExchange
 
     public void ContinueLater(StepOwner owner) => _continuations.AddComputing(Now, owner);
 
+    public void Postpone(StepOwner owner) => _continuations.Postpone(owner);
+
     public void Remove(RunningTransaction transaction)
     {
         if (_running.Remove(transaction.Id))
@@ -310,7 +312,7 @@ internal sealed class TransactionExchange
         {
             _continuations.WakeComputing();
         }
-        _continuations.Run();
+        _continuations.Run(context.Slice);
     }
 
     /// <summary>
@@ -323,13 +325,13 @@ internal sealed class TransactionExchange
         _delayed.Clear();
         Traces.Stop(failure);
         _blocked.Fail(failure);
-        _continuations.Run();
+        _continuations.Run(slice: null);
         while (_clients.First is { } first)
         {
             first.Value.Fail(failure);
         }
         _continuations.WakeComputing();
-        _continuations.Run();
+        _continuations.Run(slice: null);
         foreach (var transaction in _running.Values)
         {
             transaction.EndApplying();

@@ -13,6 +13,10 @@ public sealed class BusyWatchTests
         Assert.Equal(2, Reports(turns: 3000, millisecondsEach: 30));
 
     [Fact]
+    public void A_few_short_turns_between_long_ones_do_not_prevent_the_report() => Assert.Equal(
+        1, Enumerable.Range(0, 100).Sum(_ => Reports(1, millisecondsEach: 30) + Reports(3, millisecondsEach: 1)));
+
+    [Fact]
     public void Short_turns_and_single_pauses_are_not_reported()
     {
         for (var round = 0; round < 5; round++)
