@@ -205,6 +205,7 @@ internal sealed class ZeroMqPeers : IPeerLinks
         var members = _context.Options.Members;
         var peers = _peers.Where(peer => members.TryGetValue(peer.Id, out var address)
             && (peer.Id < _options.Self || address == peer.Address)).ToList();
+        _context.Removed.Update(_peers.Select(static peer => peer.Id), members.Keys);
         foreach (var removed in _peers.Except(peers))
         {
             Array.ForEach(removed.Lanes, static lane => lane.Current?.ShutDown());

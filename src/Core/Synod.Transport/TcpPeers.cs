@@ -86,9 +86,9 @@ internal sealed class TcpPeers : IPeerLinks
             .. members.Where(member => member.Key != _options.Self && kept.All(peer => peer.Id != member.Key))
                 .Select(member => new Peer(member.Key, member.Value, _environment)),
         ];
+        _admission.Removed.Update(_peers.Select(static peer => peer.Id), members.Keys);
         foreach (var removed in _peers.Except(kept))
         {
-            _admission.Removed.Add(removed.Id);
             removed.Stop();
         }
         _peers = [.. kept.Concat(added).OrderBy(static peer => peer.Id)];

@@ -25,6 +25,18 @@ public sealed class HandshakeTests
         Assert.Empty(node.Events);
     }
 
+    [Fact]
+    public async Task A_member_that_was_just_removed_is_turned_away_without_an_error()
+    {
+        await using var world = new PeerWorld();
+        var node = world.Start(2, 2);
+        node.Peers.SetMembers(new Dictionary<NodeId, string>(), keys: null);
+        using var caller = new RawDealer(node.Port);
+        caller.Write(HandshakeCodec.Write(RawDealer.HelloOf(1, 2)));
+        Assert.True(caller.Read().IsEmpty);
+        Assert.Equal(0, node.Log.CountOf("not in the member list"));
+    }
+
     /// <summary>
     /// A node that refuses a member does so while the other lanes of this member finish their handshakes.
     /// </summary>

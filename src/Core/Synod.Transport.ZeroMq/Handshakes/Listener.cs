@@ -189,7 +189,14 @@ internal sealed class Listener : Port
         var hello = message.Hello;
         if ((_rules.CheckInbound(hello) ?? CheckKey(caller, hello) ?? LaneOf(hello).CurrentRefusal()) is { } refusal)
         {
-            Refuse(caller, refusal, NameOf(hello));
+            if (_context.Removed.Explain(refusal, hello))
+            {
+                caller.Close(SessionEnd.Refused);
+            }
+            else
+            {
+                Refuse(caller, refusal, NameOf(hello));
+            }
             return;
         }
         caller.Hello = hello;

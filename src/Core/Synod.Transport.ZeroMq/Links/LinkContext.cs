@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Synod.Transport.Handshakes;
 
 namespace Synod.Transport.ZeroMq.Links;
 
@@ -12,6 +13,8 @@ internal sealed class LinkContext(ZeroMqPeersOptions options, EventQueue<Lane> e
     public ZeroMqPeersOptions Options { get; set; } = options;
 
     public EventQueue<Lane> Events => events;
+
+    public RemovedPeers Removed { get; } = new(options.Clock);
 
     public ILogger Log => log;
 

@@ -124,8 +124,7 @@ internal sealed class InboundHandshake
         var from = new NodeId(theirs.From);
         if (_admission.CheckInbound(theirs, out var lane) is { } ownRefusal)
         {
-            // Both nodes would log the refusal of a removed member as an error.
-            if (ownRefusal.Kind != RefusalKind.UnknownNode || !_admission.Removed.Contains(from))
+            if (!_admission.Removed.Explain(ownRefusal, theirs))
             {
                 await RefuseAsync(socket, NameOf(theirs), ownRefusal).ConfigureAwait(false);
             }
