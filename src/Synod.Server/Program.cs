@@ -19,12 +19,9 @@ if (args is not [LockCommand.Name, ..]) // Its command would inherit the limit.
 if (args is [ServeCommand.Name, ..])
 {
     // The node checks this too, but by then the runtime can have aborted for lack of a descriptor.
-    const int FilesMin = ClientLimits.ReservedFiles + ClientLimits.ConnectionsMin;
-    if (OpenFilesLimit.Read() is var files and < FilesMin)
+    if (ClientLimits.Derive(OpenFilesLimit.Read(), long.MaxValue, members: 1, out var problem) is null)
     {
-        await Console.Error.WriteLineAsync(
-            $"synod: cannot start: the limit of open files is {files}, and a node needs at least {FilesMin}; raise it "
-            + "(ulimit -n, LimitNOFILE)").ConfigureAwait(false);
+        await Console.Error.WriteLineAsync($"synod: cannot start: {problem}").ConfigureAwait(false);
         return ExitCode.Failed;
     }
     HeapBallast.Take();

@@ -54,8 +54,10 @@ public sealed class ManyClientsTests(ITestOutputHelper output)
             await node.WaitForLineAsync("New client connections are refused");
             await old.PutAsync(TestCluster.Put("a", "during"), CancellationToken.None);
             using var late = cluster.Client(node);
-            await Assert.ThrowsAsync<EtcdException>(
+            var refusal = await Assert.ThrowsAsync<EtcdException>(
                 () => late.PutAsync(TestCluster.Put("a", "late"), CancellationToken.None));
+            Assert.Contains("its limit of open files", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal(RequestOutcome.NotDone, refusal.Outcome);
         }
         finally
         {
@@ -63,6 +65,36 @@ public sealed class ManyClientsTests(ITestOutputHelper output)
         }
         await cluster.PutEventuallyAsync("a", "after", node);
         Assert.Equal("after", await cluster.LocalValueAsync(node, "a"));
+    }
+
+    [Fact]
+    public async Task Above_the_limit_a_Redis_client_reads_the_reason()
+    {
+        var port = TestPorts.Take(1);
+        var place = NodePlace.Here with { Launcher = ["prlimit", $"--nofile={OpenFiles}:{OpenFiles}"] };
+        await using var cluster = await TestCluster.StartAsync(
+            output, [place], static _ => Task.CompletedTask, "--listen-redis-urls", $"redis://127.0.0.1:{port}");
+        var crowd = new List<TcpClient>();
+        try
+        {
+            string? answer;
+            do
+            {
+                crowd.Add(new TcpClient("127.0.0.1", port));
+                var stream = crowd[^1].GetStream();
+                await stream.WriteAsync("*2\r\n$6\r\nEXISTS\r\n$1000\r\n"u8.ToArray());
+                await stream.WriteAsync(new byte[1000]);
+                await stream.WriteAsync("\r\n"u8.ToArray());
+                using var reader = new StreamReader(stream, leaveOpen: true);
+                answer = await reader.ReadLineAsync();
+            }
+            while (answer == ":0" && crowd.Count < OpenFiles);
+            Assert.Matches("^-ERR max number of clients reached: .* its limit of open files", answer);
+        }
+        finally
+        {
+            crowd.ForEach(static client => client.Dispose());
+        }
     }
 
     [Fact]

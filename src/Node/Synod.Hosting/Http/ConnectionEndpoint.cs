@@ -31,18 +31,6 @@ internal sealed class ConnectionEndpoint
     internal IReadOnlyList<ListenAddress> Listening => _listening;
 
     private Task ServeAsync(ConnectionContext connection) => connection.Features.Get<ConnectionRefusal>() is { } refusal
-        ? RefuseAsync(connection, refusal)
+        ? ConnectionRefusal.AnswerAsync(connection.Transport, Api.EncodeRefusal(refusal.Reason))
         : Api.ServeAsync(connection);
-
-    private async Task RefuseAsync(ConnectionContext connection, ConnectionRefusal refusal)
-    {
-        try
-        {
-            await connection.Transport.Output.WriteAsync(Api.EncodeRefusal(refusal.Reason)).ConfigureAwait(false);
-        }
-        catch (IOException)
-        {
-            // The client has disconnected, so it needs no reason.
-        }
-    }
 }

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
@@ -9,6 +10,7 @@ internal sealed class ConnectionRefusal(string reason)
 {
     private const string GrpcType = "application/grpc";
     private const string GrpcUnavailable = "14";
+    private const string OutcomeHeader = "synod-outcome";
 
     /// <summary>Enough for a first request. Each silent client keeps a place for this time.</summary>
     private static readonly TimeSpan ClientLifeMin = TimeSpan.FromMilliseconds(250);
@@ -31,6 +33,26 @@ internal sealed class ConnectionRefusal(string reason)
 
     public void NoteOperator() => _isOfOperator = true;
 
+    /// <summary>Sends the error of a protocol other than HTTP. The caller then closes the connection.</summary>
+    public static async Task AnswerAsync(IDuplexPipe transport, byte[] error)
+    {
+        if (error.Length == 0)
+        {
+            return;
+        }
+        using var life = new CancellationTokenSource(ClientLifeMin);
+        try
+        {
+            await transport.Output.WriteAsync(error, life.Token).ConfigureAwait(false);
+            // Unread bytes would reset the connection, and a client that still sends would never read the error.
+            await transport.Input.CopyToAsync(Stream.Null, life.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The client has disconnected, or its time is over.
+        }
+    }
+
     /// <summary>Refuses a request, and ends its connection. The client's next one can be within the limit.</summary>
     public Task AnswerAsync(HttpContext http)
     {
@@ -42,6 +64,7 @@ internal sealed class ConnectionRefusal(string reason)
         http.Response.ContentType = GrpcType;
         http.Response.Headers.GrpcStatus = GrpcUnavailable;
         http.Response.Headers.GrpcMessage = Reason;
+        http.Response.Headers[OutcomeHeader] = "not-done"; // This status alone leaves the outcome of a write unknown.
         return Task.CompletedTask;
     }
 }

@@ -52,6 +52,9 @@ internal sealed class UsagePages(HostedNode node, IReadOnlyList<ISpaceSource> so
             : null;
 
     /// <inheritdoc/>
+    public bool IsForOperators(string path) => Serves(path);
+
+    /// <inheritdoc/>
     public void WriteMetrics(StringBuilder text)
     {
         // The host writes the metrics by user, because not every caller may see them.

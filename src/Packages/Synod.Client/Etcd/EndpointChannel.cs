@@ -260,13 +260,13 @@ internal sealed class EndpointChannel(HttpClient http, Uri endpoint, TimeSpan ti
     // therefore means that nothing was changed.
     private static RequestOutcome OutcomeOf(Status status, Metadata? trailers) => status.StatusCode switch
     {
+        _ when trailers?.GetValue("synod-outcome") == "not-done" => RequestOutcome.NotDone,
         StatusCode.Unavailable when status.Detail == "etcdserver: no leader" => RequestOutcome.NotDone,
         StatusCode.Unavailable when status.Detail.Contains("not part of a cluster", StringComparison.Ordinal) =>
             RequestOutcome.NotDone,
         _ when status.Detail.Contains("was carried out", StringComparison.Ordinal) => RequestOutcome.Unknown,
         // etcd also gives this error for the changes that fill its store, although it makes them. Synod never does.
-        _ when status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal) =>
-            trailers?.GetValue("synod-outcome") == "not-done" ? RequestOutcome.NotDone : RequestOutcome.Unknown,
+        _ when status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal) => RequestOutcome.Unknown,
         StatusCode.Cancelled or StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Internal
             or StatusCode.Unavailable or StatusCode.DataLoss => RequestOutcome.Unknown,
         _ => RequestOutcome.NotDone,

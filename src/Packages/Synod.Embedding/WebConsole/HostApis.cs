@@ -56,6 +56,8 @@ internal sealed class HostApis(IHttpApi etcd, HostedNode hosted, SynodNode node)
         _ => _usage.TryServe(exchange),
     };
 
+    public bool IsForOperators(string path) => etcd.IsForOperators(path) || _usage.IsForOperators(path);
+
     /// <summary>Serves the console's editor of rows, for a request that the application has authorized.</summary>
     public async Task ServeEditorAsync(HttpContext http, string action)
     {

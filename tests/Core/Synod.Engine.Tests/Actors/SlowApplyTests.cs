@@ -10,7 +10,10 @@ public sealed class SlowApplyTests
 {
     private const int UnappliedMax = 50;
     private const int WritesARound = 5;
-    private const int Rounds = 60;
+
+    /// <summary>They take less time than a command may wait behind a full backlog.</summary>
+    private const int Rounds = 30;
+
     private const int LargeBytes = 1 << 18;
 
     [Fact]
