@@ -10,7 +10,7 @@ namespace Synod.Paxos.Drivers;
 /// <remarks>
 /// Any thread may make requests. All calls back to the application happen within the constructor or a turn. If one of
 /// them throws, the driver stops for good, because its memory may then be ahead of its store. A new driver on the
-/// reopened store continues.
+/// reopened store continues. A query or a change has no effects, so its exception fails only its request.
 /// </remarks>
 public abstract class Driver
 {
@@ -29,6 +29,7 @@ public abstract class Driver
     private readonly ITransport _transport;
     private readonly OpenRequests _requests = new();
     private readonly TurnClock _clock = new();
+    private readonly DroppedFrames _dropped;
     private bool _isInTurn;
 
     private protected Driver(IRecordStore store, ITransport transport, DriverOptions? options)
@@ -38,6 +39,7 @@ public abstract class Driver
         Options = options ?? new DriverOptions();
         Options.Validate();
         _transport = transport;
+        _dropped = new DroppedFrames(Options);
         Store = new MemberStore(store, Options);
         Links = new PeerLinks(transport, Store.Identity, Cluster, Store.Writes);
     }
@@ -98,7 +100,12 @@ public abstract class Driver
         try
         {
             Store.RequireOwnership();
-            _clock.Advance(clock);
+            var pause = _clock.Advance(clock);
+            if (pause > Options.FailureTimeout)
+            {
+                Report($"{(long)pause.TotalMilliseconds} ms have passed since the last turn, so this member seemed to "
+                    + "have failed. Do not block in the loop, a callback or the transport, or raise FailureTimeout.");
+            }
             return RunTurn() ? TimeSpan.Zero : WaitMax;
         }
         catch (Exception e)
@@ -133,6 +140,9 @@ public abstract class Driver
     /// <returns>Whether more work is ready.</returns>
     private protected abstract bool Finish();
 
+    /// <returns>Null unless this member must catch up before it can answer.</returns>
+    private protected virtual string? ExplainLag() => null;
+
     private bool RunTurn()
     {
         var frames = 0;
@@ -159,15 +169,35 @@ public abstract class Driver
         }
         catch (FormatException e)
         {
-            Report($"A frame was dropped. {e.Message}");
+            _dropped.Add(Now, e.Message);
         }
     }
 
     private string ExplainTimeout()
     {
-        var silent = Links.SilentSince(Now + -Options.FailureTimeout);
-        return silent.Count > 0
-            ? $"The request has timed out. No frames arrive from {string.Join(", ", silent)}."
-            : "The request has timed out, although frames arrive from all members.";
+        var since = Now + -Options.FailureTimeout;
+        var silent = Links.SilentSince(since);
+        List<string> sentences = ["The request has timed out."];
+        if (silent.Count > 0)
+        {
+            sentences.Add($"No frames arrive from {string.Join(", ", silent)}.");
+        }
+        if (HasQuorumWithout(silent))
+        {
+            sentences.Add(ExplainLag()
+                ?? "A quorum is alive, so the load is too high, or the transport loses frames, perhaps long ones.");
+        }
+        if (_dropped.DescribeLastSince(since) is { } dropped)
+        {
+            sentences.Add(dropped);
+        }
+        return string.Join(' ', sentences);
+    }
+
+    private bool HasQuorumWithout(List<NodeId> silent)
+    {
+        var alive = Cluster.Voters.Where(voter => !silent.Contains(voter))
+            .Aggregate(MemberSet.Empty, (set, voter) => set.With(Cluster.PlaceOf(voter)));
+        return Cluster.Quorums.IsPhase1Quorum(alive) && Cluster.Quorums.IsPhase2Quorum(alive);
     }
 }

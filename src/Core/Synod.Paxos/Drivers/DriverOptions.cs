@@ -18,7 +18,7 @@ public sealed record DriverOptions
     /// </summary>
     public int SnapshotAfterBytes { get; init; } = 1 << 20;
 
-    /// <summary>Gets a line for your log about each new leader, installed snapshot and dropped frame.</summary>
+    /// <summary>Gets lines for your log about leaders, snapshots, dropped frames and pauses of the loop.</summary>
     public Action<string>? Report { get; init; }
 
     internal TimeSpan RepeatInterval => FailureTimeout / 4;

@@ -119,7 +119,12 @@ internal sealed class OwnChanges(NodeId self, Configuration cluster, DriverOptio
         }
         else
         {
-            _result = change(found.Value);
+            var result = request.Compute("change", () => change(found.Value));
+            if (result is null)
+            {
+                return;
+            }
+            _result = result.Value;
             if (_result.Length > Driver.ValueBytesMax)
             {
                 request.Fail($"The new value has {_result.Length} bytes, but the limit is {Driver.ValueBytesMax}.");

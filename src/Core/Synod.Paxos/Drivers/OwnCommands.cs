@@ -18,7 +18,7 @@ internal sealed class OwnCommands(Replica replica, ReplicaOutput output, ulong l
     private ulong _next = 1;
 
     public bool CanNumber =>
-        _waiting.Count > 0 && _numbered.Count < ReplicatedLog.BurstMax && _next - AnsweredBelow < SessionWindow.Length;
+        _waiting.TryPeek(out var first) && FitsIntoBurst(first.Command) && _next - AnsweredBelow < SessionWindow.Length;
 
     private ulong AnsweredBelow => _numbered.Count > 0 ? _numbered[0].Sequence : _next;
 
@@ -69,6 +69,9 @@ internal sealed class OwnCommands(Replica replica, ReplicaOutput output, ulong l
             each.Request.Fail("This member has caught up from a snapshot, which does not contain the result.");
         }
     }
+
+    private bool FitsIntoBurst(Value command) => _numbered.Count < ReplicatedLog.BurstCommandsMax
+        && _numbered.Sum(static each => each.Bytes.Length) + command.Length <= ReplicatedLog.BurstBytesMax;
 
     private bool GiveToLeader(Instant now, Value command) => replica.IsLeading
         ? replica.Propose(now, command, output) == Proposal.Taken

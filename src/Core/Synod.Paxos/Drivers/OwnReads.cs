@@ -52,9 +52,14 @@ internal sealed class OwnReads(Replica replica, ReplicaOutput output, ulong life
         while (_answered.TryPeek(out var next) && (next.Index <= applied || next.Read.Request.HasEnded))
         {
             var (request, query) = _answered.Dequeue().Read;
-            if (!request.HasEnded)
+            if (request.HasEnded)
             {
-                request.Succeed(query());
+                continue;
+            }
+            var result = request.Compute("query", query);
+            if (result is not null)
+            {
+                request.Succeed(result.Value);
             }
         }
     }

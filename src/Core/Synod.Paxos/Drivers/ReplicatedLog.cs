@@ -12,8 +12,14 @@ public sealed class ReplicatedLog : Driver
     /// <summary>The length of the longest result of <see cref="IStateMachine.Save"/>.</summary>
     public const int StateBytesMax = 256 << 20;
 
-    /// <summary>The most frames that are sent at once to one peer. A transport may drop a longer burst.</summary>
-    internal const int BurstMax = 256;
+    /// <summary>
+    /// The most commands that are sent at once to one peer. A UDP socket of Linux holds 208 KiB by default, and counts
+    /// about 1 KiB more for each frame. It drops the end of a longer burst, and each loss delays the next repetition.
+    /// </summary>
+    internal const int BurstCommandsMax = 128;
+
+    /// <summary>The most bytes of those commands. A catch-up can exceed it by one command.</summary>
+    internal const int BurstBytesMax = 64 << 10;
 
     private const int NumberingBytesMax = 64;
 
@@ -66,7 +72,7 @@ public sealed class ReplicatedLog : Driver
     }
 
     /// <summary>Reads the machine when it has every command that was done before this call, on any member.</summary>
-    /// <param name="query">Reads the machine, and does not change it.</param>
+    /// <param name="query">Reads the machine, and does not change it. An exception fails only this request.</param>
     /// <param name="ended">Is called once, with the result of the query or a failure.</param>
     /// <exception cref="InvalidOperationException">Too many requests are open, or the driver has stopped.</exception>
     public void Read(Func<Value> query, Action<Outcome> ended)
@@ -108,6 +114,17 @@ public sealed class ReplicatedLog : Driver
         return _commands.CanNumber || _reads.CanAsk;
     }
 
+    private protected override string? ExplainLag()
+    {
+        if (_download.Progress is var (bytes, total))
+        {
+            return $"This member downloads a snapshot, and has {bytes} of {total} bytes.";
+        }
+        return _replica.KnownChosen > _replica.ChosenUpTo
+            ? $"This member is catching up, and has {_replica.ChosenUpTo} of {_replica.KnownChosen} slots."
+            : null;
+    }
+
     private static ReplicaOptions ReplicaOptionsOf(DriverOptions options) => new()
     {
         ElectionTimeout = options.FailureTimeout,
@@ -115,8 +132,10 @@ public sealed class ReplicatedLog : Driver
         RetransmitInterval = options.RepeatInterval,
         CommandBytesMax = ValueBytesMax + NumberingBytesMax,
         PromisePageBytesMax = ValueBytesMax,
-        WindowSlots = BurstMax,
-        CatchUpSlotsMax = BurstMax,
+        WindowSlots = BurstCommandsMax,
+        WindowBytesMax = BurstBytesMax,
+        CatchUpSlotsMax = BurstCommandsMax,
+        CatchUpBytesMax = BurstBytesMax,
         // Decrees leave memory only when a snapshot has them, so the store is never read for a peer.
         LogTailSlotsMax = int.MaxValue,
         LogTailBytesMax = long.MaxValue,

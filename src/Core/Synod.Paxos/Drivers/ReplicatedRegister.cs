@@ -36,7 +36,8 @@ public sealed class ReplicatedRegister : Driver
     /// <summary>Replaces the value atomically, at most once.</summary>
     /// <param name="change">
     /// Computes the next value, of at most <see cref="Driver.ValueBytesMax"/> bytes, from the present one. It must have
-    /// no other effect, because it can run several times. Only one of its results takes effect.
+    /// no other effect, because it can run several times. Only one of its results takes effect. An exception fails only
+    /// this request.
     /// </param>
     /// <param name="ended">Is called once, with the new value or a failure.</param>
     /// <exception cref="InvalidOperationException">Too many requests are open, or the driver has stopped.</exception>

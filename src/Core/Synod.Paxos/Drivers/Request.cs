@@ -15,6 +15,21 @@ internal sealed class Request(Action<Outcome> ended)
     public void Fail(string reason) =>
         End(new Outcome(MayTakeEffect ? OutcomeKind.Unknown : OutcomeKind.NotDone, default, reason));
 
+    /// <summary>Runs a function that has no effects. So its exception fails only this request.</summary>
+    /// <returns>Null if the request has failed.</returns>
+    public Value? Compute(string name, Func<Value> function)
+    {
+        try
+        {
+            return function();
+        }
+        catch (Exception e)
+        {
+            Fail($"The {name} has thrown {e.GetType().Name}: {e.Message}");
+            return null;
+        }
+    }
+
     private void End(Outcome outcome)
     {
         if (!HasEnded)

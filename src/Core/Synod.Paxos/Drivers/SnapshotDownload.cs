@@ -13,6 +13,9 @@ internal sealed class SnapshotDownload(PeerLinks links, DriverOptions options)
     private Instant _askAt;
     private Snapshot? _complete;
 
+    /// <summary>Null if no download is in progress.</summary>
+    public (uint Bytes, uint Total)? Progress => _pieces.Count > 0 ? (_next.Offset, _next.Id.Length) : null;
+
     /// <exception cref="FormatException">The piece is impossible, or completes a damaged snapshot.</exception>
     public void Step(Instant now, NodeId sender, SnapshotPiece piece, Slot chosenUpTo)
     {

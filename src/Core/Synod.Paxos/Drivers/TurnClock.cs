@@ -12,7 +12,8 @@ internal sealed class TurnClock
     /// <summary>It begins above zero, because a heartbeat uses zero for "no time".</summary>
     public Instant Now { get; private set; } = new(1);
 
-    public void Advance(TimeSpan reading)
+    /// <returns>The time since the last turn.</returns>
+    public TimeSpan Advance(TimeSpan reading)
     {
         var passed = reading - (_last ?? reading);
         if (passed < TimeSpan.Zero)
@@ -25,6 +26,7 @@ internal sealed class TurnClock
         }
         _last = reading;
         Now += passed;
+        return passed;
     }
 
     public void CountIdleTurn()

@@ -72,6 +72,9 @@ public sealed partial class Replica
     /// <summary>All slots up to here are known to be chosen, and their decrees were output.</summary>
     public Slot ChosenUpTo => _learner.ChosenUpTo;
 
+    /// <summary>The longest chosen prefix that a peer has reported.</summary>
+    internal Slot KnownChosen => _learner.KnownChosen;
+
     /// <summary>The last chosen prefix in a record. The record may not be durable yet.</summary>
     public Slot ChosenOnRecord => _learner.PersistedChosenUpTo;
 

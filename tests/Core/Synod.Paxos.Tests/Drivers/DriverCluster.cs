@@ -6,6 +6,7 @@ namespace Synod.Paxos.Tests.Drivers;
 internal sealed class DriverCluster
 {
     private const int RoundsMax = 5000;
+    private const int FrameOverheadBytes = 900;
 
     private static readonly TimeSpan RoundTime = TimeSpan.FromMilliseconds(10);
 
@@ -34,6 +35,9 @@ internal sealed class DriverCluster
 
     /// <summary>How long each frame is on its way.</summary>
     public int DelayRounds { get; set; }
+
+    /// <summary>A frame that does not fit is lost. As in a UDP socket, it takes more room than its length.</summary>
+    public int? InboxBytesMax { get; set; }
 
     /// <summary>Sees each message, and says whether it is lost.</summary>
     public Func<Addressed, bool> Loses { get; set; } = static _ => false;
@@ -87,9 +91,16 @@ internal sealed class DriverCluster
     {
         while (_delayed.TryPeek(out var next) && next.Due <= Clock)
         {
-            next.Receiver.Inbox.Enqueue(_delayed.Dequeue().Frame);
+            _delayed.Dequeue();
+            if (Fits(next.Receiver.Inbox.Append(next.Frame)))
+            {
+                next.Receiver.Inbox.Enqueue(next.Frame);
+            }
         }
     }
+
+    private bool Fits(IEnumerable<byte[]> frames) =>
+        InboxBytesMax is null || frames.Sum(static frame => frame.Length + FrameOverheadBytes) <= InboxBytesMax;
 
     internal sealed class Member(DriverCluster cluster) : ITransport
     {
