@@ -74,7 +74,8 @@ internal static class LeaderChoice
             }
             promising = promising.With(place);
             // Only a stall is worth a successor without its proofs. No follower of a failing leader can catch up.
-            var isProved = voter.Reach.IsMajority && (voter.Reach.HasCaughtUp || doWritesWait);
+            var isProved = voter.Reach.IsMajority
+                && (voter.Reach.HasCaughtUp || (doWritesWait && voter.Reach.Voters > leader.Reach.Voters));
             if (voter.Id != leader.Id && (isProved || leader.HasStalled)
                 && (found is not { } earlier || voter.Precedence.CompareTo(earlier.Precedence) > 0))
             {

@@ -41,9 +41,11 @@ public sealed class LeaderChoiceTests
     public void A_preferred_voter_must_reach_as_many_as_the_leader() =>
         Assert.Null(Choose(A, B with { Reach = Two, Standing = Preferred }, C with { Reach = Two }));
 
-    [Fact]
-    public void A_preferred_voter_must_have_caught_up() =>
-        Assert.Null(Choose(A, B with { Reach = All with { HasCaughtUp = false }, Standing = Preferred }, C));
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_preferred_voter_must_have_caught_up(bool doWritesWait) => Assert.Null(
+        Choose(A, B with { Reach = All with { HasCaughtUp = false }, Standing = Preferred }, C, doWritesWait));
 
     [Fact]
     public void Among_equal_successors_one_that_has_caught_up_comes_first() =>
