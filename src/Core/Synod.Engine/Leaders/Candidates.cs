@@ -64,6 +64,7 @@ internal sealed class Candidates(NodeContext node, LogHost host)
                 Standing = Proofs?.StandingOf(id) ?? default,
                 IsFit = id == _self ? !isStalled && !IsFarBehind()
                     : heartbeat is { } heard && host.KeepsUp(id) && CanAct(heard),
+                CanPromise = id == _self ? !DoesDiskLag(now) : heartbeat is { Electable: true, QuorumConnected: true },
             };
         }
     }
@@ -77,6 +78,10 @@ internal sealed class Candidates(NodeContext node, LogHost host)
     /// </summary>
     private bool CanAct(in Heartbeat peer) => peer.QuorumConnected
         && (!peer.Leader.IsNone || host.Leader == NodeId.None || peer.Promised > host.LeaderBallot);
+
+    /// <summary>A promise needs only the disk. It is one of the two syncs that must fit into a timeout.</summary>
+    private bool DoesDiskLag(Instant now) =>
+        host.OldestUnsynced <= now && now - host.OldestUnsynced >= node.Options.Replica.ElectionTimeout / 2;
 
     private bool IsFarBehind() => host.LastHeartbeatOf(host.Leader) is { } leader
         && leader.ChosenUpTo.Number > host.ChosenUpTo.Number + (ulong)node.Options.Replica.CampaignLagSlotsMax;

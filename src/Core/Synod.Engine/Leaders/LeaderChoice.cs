@@ -27,6 +27,9 @@ namespace Synod.Engine.Leaders;
 /// <param name="IsFit">Whether it hears a quorum and any leader, has no stall now, and is not far behind.</param>
 internal readonly record struct Candidate(NodeId Id, bool HasStalled, Reach Reach, Standing Standing, bool IsFit)
 {
+    /// <summary>Whether it could promise for another voter, even if it is not fit to lead.</summary>
+    public bool CanPromise { get; init; }
+
     /// <summary>Rule 1. A higher value is better.</summary>
     public (bool, int, bool, byte) Rank => (!HasStalled, Reach.Voters, !Standing.IsDrained, Standing.Priority);
 
@@ -68,11 +71,11 @@ internal static class LeaderChoice
         for (var place = 0; place < voters.Length; place++)
         {
             var voter = voters[place];
+            promising = voter.IsFit || voter.CanPromise ? promising.With(place) : promising;
             if (!voter.IsFit)
             {
                 continue;
             }
-            promising = promising.With(place);
             // Only a stall is worth a successor without its proofs. No follower of a failing leader can catch up.
             var isProved = voter.Reach.IsMajority
                 && (voter.Reach.HasCaughtUp || (doWritesWait && voter.Reach.Voters > leader.Reach.Voters));

@@ -1,0 +1,48 @@
+using Synod.Engine.Lifecycle;
+using Synod.Simulation.WholeNodes;
+using Synod.Simulation.WholeNodes.Life;
+using static Synod.Simulation.Tests.LedCluster;
+
+namespace Synod.Simulation.Tests;
+
+#pragma warning disable CA2007 // The scripts run in simulated time.
+
+/// <summary>A second fault neither keeps a worse leader, nor causes elections without an end.</summary>
+[Trait("Category", "Slow")]
+public sealed class SuccessionTests
+{
+    [Fact]
+    public void A_voter_that_does_not_hear_a_stalled_leader_helps_to_replace_it() => Run(async cluster =>
+    {
+        var leader = cluster.Leader;
+        var remote = cluster.OtherThan(leader);
+        cluster.World.Network[leader.Index, remote.Index].IsCut = true;
+        cluster.World.Network[remote.Index, leader.Index].IsCut = true;
+        await cluster.PassAsync(5);
+
+        BlockApply(leader, seconds: 300);
+        await cluster.PassAsync(5);
+
+        Assert.NotEqual(leader, cluster.Leader);
+    });
+
+    [Fact]
+    public void A_leader_with_a_blocked_apply_thread_promises_for_its_successor() => Run(async cluster =>
+    {
+        var leader = cluster.Leader;
+        cluster.OtherThan(leader).Stop();
+        await cluster.PassAsync(5);
+
+        BlockApply(leader, seconds: 300);
+        await cluster.PassAsync(25);
+
+        Assert.NotEqual(leader, cluster.Leader);
+    });
+
+    /// <summary>The write gives the apply actor work.</summary>
+    private static void BlockApply(NodeMachine member, double seconds)
+    {
+        member.AppliesFrom = member.World.Scheduler.Now + TimeSpan.FromSeconds(seconds);
+        _ = PlainWrites.WriteAsync(member.Process!.Find(StoreName.Keys)!, "key", new byte[100]);
+    }
+}
