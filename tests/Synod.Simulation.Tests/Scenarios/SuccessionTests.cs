@@ -1,4 +1,5 @@
 using Synod.Engine.Lifecycle;
+using Synod.Node.Proofs;
 using Synod.Simulation.WholeNodes;
 using Synod.Simulation.WholeNodes.Life;
 using static Synod.Simulation.Tests.LedCluster;
@@ -37,6 +38,25 @@ public sealed class SuccessionTests
         await cluster.PassAsync(25);
 
         Assert.NotEqual(leader, cluster.Leader);
+    });
+
+    [Fact]
+    public void Short_stalls_do_not_prevent_a_drain() => Run(async cluster =>
+    {
+        var leader = cluster.Leader;
+        var stalls = StallAgainAndAgainAsync();
+
+        Assert.Equal(DrainResult.Done, await cluster.DrainAsync(leader));
+        await stalls;
+
+        async Task StallAgainAndAgainAsync()
+        {
+            for (var stall = 0; stall < 20; stall++)
+            {
+                BlockApply(leader, seconds: 1.35);
+                await cluster.PassAsync(1.4);
+            }
+        }
     });
 
     /// <summary>The write gives the apply actor work.</summary>

@@ -34,6 +34,9 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     /// <summary>Why and since when the leader is worse. It begins between <see cref="_triedAt"/> and now.</summary>
     private (Reason Reason, Instant Since)? _wait;
 
+    /// <summary>A stall has its own wait. Otherwise short stalls would keep restarting the other one.</summary>
+    private Instant? _stalledSince;
+
     /// <summary>The last change of leader, or this node's last attempt at one.</summary>
     private Instant _triedAt;
     private int _drains;
@@ -67,22 +70,16 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
         }
         else
         {
-            _wait = null;
+            EndWaits();
         }
     }
 
     private void Pursue(Instant now, in Challenge challenge)
     {
         var verdict = _candidates.Verdict;
-        if (_wait is not { } wait || wait.Reason != challenge.Reason)
-        {
-            // A verdict shows the links as they were when it was asked for. That can be after this turn has begun.
-            var seenAt = challenge.Reason == Reason.Reach ? Instant.Min(verdict!.AskedAt, now) : now;
-            wait = (challenge.Reason, Instant.Max(seenAt, _triedAt));
-            _wait = wait;
-        }
-        Check.That(_triedAt <= wait.Since && wait.Since <= now);
-        var due = LeaderChoice.DueAt(challenge, wait.Since, _backoff, _timeout);
+        var since = SinceWhen(now, challenge.Reason);
+        Check.That(_triedAt <= since && since <= now);
+        var due = LeaderChoice.DueAt(challenge, since, _backoff, _timeout);
         var successor = challenge.Successor.Id;
         // A sound leader decides alone, because a successor that has just restarted has forgotten the back-off.
         var mayAct = host.IsLeading || (_self == successor && challenge.Reason is Reason.Stall or Reason.Reach);
@@ -96,7 +93,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
             _candidates.Proofs?.Ask();
             return;
         }
-        _wait = null;
+        EndWaits();
         _triedAt = now;
         node.Observer.ReplacingLeader(challenge.Leader.Id, successor, challenge.Reason);
         if (_self == successor)
@@ -109,6 +106,25 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
             host.TransferLeadership(now, successor);
         }
     }
+
+    private Instant SinceWhen(Instant now, Reason reason)
+    {
+        if (reason == Reason.Stall)
+        {
+            return _stalledSince ??= now;
+        }
+        _stalledSince = null;
+        if (_wait is not { } wait || wait.Reason != reason)
+        {
+            // A verdict shows the links as they were when it was asked for. That can be after this turn has begun.
+            var seenAt = reason == Reason.Reach ? Instant.Min(_candidates.Verdict!.AskedAt, now) : now;
+            wait = (reason, Instant.Max(seenAt, _triedAt));
+            _wait = wait;
+        }
+        return wait.Since;
+    }
+
+    private void EndWaits() => (_wait, _stalledSince) = (null, null);
 
     private void Follow(Instant now, in Candidate leader)
     {
@@ -148,7 +164,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
         }
         _leader = next.Id;
         _leaderPriority = 0;
-        _wait = null;
+        EndWaits();
         _triedAt = now;
     }
 
