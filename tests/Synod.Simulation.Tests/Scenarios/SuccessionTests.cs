@@ -59,6 +59,22 @@ public sealed class SuccessionTests
         }
     });
 
+    [Fact]
+    public void A_favourite_that_wins_no_election_causes_few() => Run(
+        async cluster =>
+        {
+            var favourite = cluster.Members[2];
+            Assert.Equal(DrainResult.Done, await cluster.DrainAsync(favourite));
+            favourite.Conditions.SyncLeast = favourite.Conditions.SyncMost = TimeSpan.FromSeconds(1.2);
+            var elections = cluster.Elections;
+
+            Assert.Equal(DrainResult.Done, await cluster.DrainAsync(favourite, isUndo: true));
+            await cluster.PassAsync(120);
+
+            Assert.InRange(cluster.Elections - elections, 1, 3);
+        },
+        static machine => machine.Settings = machine.Settings with { LeaderPriority = (byte)(machine.Index / 2) });
+
     /// <summary>The write gives the apply actor work.</summary>
     private static void BlockApply(NodeMachine member, double seconds)
     {

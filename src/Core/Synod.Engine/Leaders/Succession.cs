@@ -24,8 +24,9 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
     /// <summary>The last leader. It stays during an election.</summary>
     private NodeId _leader;
 
-    /// <summary>Its priority, or 0 while it is drained.</summary>
-    private byte _leaderPriority;
+    /// <summary>Its priority, or that of a preferred successor. It is 0 while the leader is drained.</summary>
+    private byte _wantedPriority;
+    private Ballot _leaderBallot;
     private (Instant At, ulong Configuration) _leaderSeen;
 
     /// <summary>Until when a stall of the leader, or a waiting write, counts as the cause of a change.</summary>
@@ -81,6 +82,10 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
         Check.That(_triedAt <= since && since <= now);
         var due = LeaderChoice.DueAt(challenge, since, _backoff, _timeout);
         var successor = challenge.Successor.Id;
+        if (challenge.Reason == Reason.Priority)
+        {
+            _wantedPriority = challenge.Successor.Standing.Priority;
+        }
         // A sound leader decides alone, because a successor that has just restarted has forgotten the back-off.
         var mayAct = host.IsLeading || (_self == successor && challenge.Reason is Reason.Stall or Reason.Reach);
         if (now < due || !mayAct)
@@ -128,12 +133,14 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
 
     private void Follow(Instant now, in Candidate leader)
     {
-        if (leader.Id != _leader)
+        var isElected = host.LeaderBallot != _leaderBallot && host.Configuration.Number == _leaderSeen.Configuration;
+        if (leader.Id != _leader || (isElected && _wantedPriority > leader.Standing.Priority))
         {
             TakeChange(now, leader);
         }
+        _leaderBallot = host.LeaderBallot;
         // The standing of a leader is forgotten with its link, before this log notices the loss.
-        _leaderPriority = leader.Standing.IsDrained ? default : Math.Max(_leaderPriority, leader.Standing.Priority);
+        _wantedPriority = leader.Standing.IsDrained ? default : Math.Max(_wantedPriority, leader.Standing.Priority);
         _leaderSeen = (now, host.Configuration.Number);
         if (leader.HasStalled || _candidates.DoWritesWait)
         {
@@ -153,8 +160,8 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
 
     private void TakeChange(Instant now, in Candidate next)
     {
-        // A preferred leader that keeps failing would otherwise cause two elections each time.
-        if (_leaderSeen.At < _troubleUntil || _leaderPriority > next.Standing.Priority)
+        // A preferred voter that keeps failing, as a leader or in its campaign, would otherwise keep causing elections.
+        if (_leaderSeen.At < _troubleUntil || _wantedPriority > next.Standing.Priority)
         {
             _backoff.Grow(now);
         }
@@ -163,7 +170,7 @@ internal sealed class Succession(NodeContext node, LogHost host, OwnStalls stall
             _backoff.Release();
         }
         _leader = next.Id;
-        _leaderPriority = 0;
+        _wantedPriority = 0;
         EndWaits();
         _triedAt = now;
     }
