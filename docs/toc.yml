@@ -82,7 +82,6 @@
   - href: reference/undo-in-detail.md
   - href: reference/usage.md
   - href: reference/the-data-directory.md
-  - href: reference/notes-on-platforms.md
   - href: reference/data-formats-and-older-releases.md
   - href: reference/round-trips.md
   - href: reference/lock-keys-and-lease-times.md
@@ -101,6 +100,7 @@
     - href: internals/algorithms/practical-paxos.md
     - href: internals/algorithms/leadership.md
     - href: internals/algorithms/choice-of-the-leader.md
+    - href: internals/algorithms/proofs-of-members.md
     - href: internals/algorithms/flexible-quorums.md
     - href: internals/algorithms/founding-and-directories-that-went-back-in-time.md
     - href: internals/algorithms/changing-the-members.md
@@ -184,12 +184,12 @@
     - href: decisions/0145-the-check-takes-the-view-of-the-majority.md
     - href: decisions/0147-a-member-checks-its-next-start.md
     - href: decisions/0150-an-undo-is-an-ordinary-client.md
-    - href: decisions/0151-an-undo-leaves-what-clients-hold.md
     - href: decisions/0152-usage-is-counted-on-demand.md
     - href: decisions/0153-members-count-requests-by-user.md
     - href: decisions/0154-one-viewer-shows-the-values-of-all-stores.md
     - href: decisions/0156-a-driver-leaves-its-host-one-duty.md
     - href: decisions/0157-a-record-file-syncs-twice.md
+    - href: decisions/0158-an-overloaded-node-says-what-is-true.md
     - name: Template for a decision
       href: decisions/0000-template.md
   - href: ../CONTRIBUTING.md
