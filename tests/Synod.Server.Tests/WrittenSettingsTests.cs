@@ -9,6 +9,18 @@ public sealed class WrittenSettingsTests
     private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
 
     [Fact]
+    public void Deep_nesting_and_multiplied_aliases_are_refused()
+    {
+        var lists = Enumerable.Range(1, 40).Select(static n => $"l{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n");
+        string[] files = [$"l0: &a0 x\n{string.Concat(lists)}? *a40\n: 1", "name: " + new string('[', 100_000)];
+
+        Assert.All(files, static file => Assert.StartsWith(
+            "has more than 16 levels or 16 aliases",
+            Assert.Throws<FormatException>(() => SettingsFile.Read(file, out _)).Message, StringComparison.Ordinal));
+        Assert.Equal("n1", SettingsFile.Read("name: &n n1\ndata-dir: *n", out _)[1].Text);
+    }
+
+    [Fact]
     public void A_tilde_is_the_home_directory()
     {
         var options = Good("data-dir: ~/shop");

@@ -14,6 +14,12 @@ internal sealed record FileSetting(string Name, string? Text, long Line);
 /// <summary>Reads the settings in a file: YAML as for etcd. A JSON object is YAML too.</summary>
 internal static partial class SettingsFile
 {
+    /// <summary>etcd's files have three levels. The parser needs room on the stack for each one.</summary>
+    private const int DepthMax = 16;
+
+    /// <summary>Aliases of lists of aliases multiply the size of a file.</summary>
+    private const int AliasesMax = 16;
+
     private const string OtherComment = "begin a comment with #";
 
     /// <summary>etcd's sections, and the prefix of the flags for the settings in them.</summary>
@@ -69,6 +75,7 @@ internal static partial class SettingsFile
         var yaml = new YamlStream();
         try
         {
+            CheckLimits(text);
             yaml.Load(new StringReader(text));
         }
         catch (YamlException e)
@@ -102,6 +109,22 @@ internal static partial class SettingsFile
         }
         // etcd's example file has many settings without a value. In a JSON object, they are mistakes.
         return [.. SettingsIn(root, "", skipsEmpty: root.Style != MappingStyle.Flow)];
+    }
+
+    private static void CheckLimits(string text)
+    {
+        var parser = new Parser(new StringReader(text));
+        var (depth, aliases) = (0, 0);
+        while (parser.MoveNext() && parser.Current is { } next)
+        {
+            depth += next is NodeEvent or MappingEnd or SequenceEnd ? next.NestingIncrease : 0;
+            aliases += next is AnchorAlias ? 1 : 0;
+            if (depth > DepthMax || aliases > AliasesMax)
+            {
+                throw new FormatException($"has more than {DepthMax} levels or {AliasesMax} aliases "
+                    + $"(line {next.Start.Line}): write each setting as name: value");
+            }
+        }
     }
 
     /// <summary>Between braces the parser needs no colon. It would read <c>{"a" = 1}</c> as the text "= 1".</summary>
