@@ -87,7 +87,8 @@ test_the_system() {
   wait "$executable" || return
   use_published_executable
   # The package tests use the projects' build directories, so they must not run beside eng/publish.sh.
-  run_test_project Packages 10 "$end_to_end" "$packaging&$without_root" &
+  # They build for minutes, but at a still lower priority the clusters that they start would time out.
+  run_test_project Packages 2 "$end_to_end" "$packaging&$without_root" &
   run_test_project "$end_to_end" 0 "$end_to_end" "$not_packaging&$without_root" &
   {
     run_root_tests Root "$with_root"

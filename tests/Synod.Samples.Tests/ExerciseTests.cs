@@ -20,14 +20,7 @@ public sealed class ExerciseTests
 
     [Theory]
     [InlineData(typeof(Solution))]
-    [InlineData(typeof(ReadsRepeatedPromises))]
-    [InlineData(typeof(RepeatsMessages))]
-    [InlineData(typeof(SendsRefusals))]
-    [InlineData(typeof(CollectsInFields))]
-    [InlineData(typeof(KeepsBallotsApart))]
-    [InlineData(typeof(HasEndlessStates))]
     [InlineData(typeof(RefusesByThrowing))]
-    [InlineData(typeof(UsesTheLibrary))]
     [Trait("Category", "Slow")]
     public void A_correct_answer_passes(Type answer)
     {
@@ -35,6 +28,17 @@ public sealed class ExerciseTests
         Assert.True(Examine(FactoryOf(answer), report), report.ToString());
         Assert.Equal(answer == typeof(RefusesByThrowing), report.ToString().Contains("has thrown an exception"));
     }
+
+    [Theory]
+    [InlineData(typeof(ReadsRepeatedPromises))]
+    [InlineData(typeof(RepeatsMessages))]
+    [InlineData(typeof(SendsRefusals))]
+    [InlineData(typeof(CollectsInFields))]
+    [InlineData(typeof(KeepsBallotsApart))]
+    [InlineData(typeof(HasEndlessStates))]
+    [InlineData(typeof(UsesTheLibrary))]
+    [Trait("Category", "Long")]
+    public void A_correct_answer_of_another_form_passes(Type answer) => A_correct_answer_passes(answer);
 
     [Theory]
     [InlineData(typeof(IgnoresReportedValues))]

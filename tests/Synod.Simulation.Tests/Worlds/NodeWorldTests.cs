@@ -18,19 +18,13 @@ public sealed class NodeWorldTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void Whole_nodes_show_nothing_wrong() => TestSeeds.RunBatch(NodeWorlds.WholeNodes, output);
 
-    /// <summary>In one test, these seeds would take so long that it counts as hung.</summary>
-    [Theory]
-    [Trait("Category", "Slow")]
-    [InlineData(53)]
-    [InlineData(90)]
-    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
-        TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
-
     [Theory]
     [Trait("Category", "Long")]
+    [InlineData(53)]
+    [InlineData(90)]
     [InlineData(127)]
     [InlineData(164)]
-    public void The_last_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
+    public void Further_seeds_of_whole_nodes_show_nothing_wrong(ulong first) =>
         TestSeeds.RunBatch(NodeWorlds.WholeNodes, output, new SeedRange(first, 37));
 
     /// <summary>In this seed, the only member crashes again and again before its wait for a call has ended.</summary>
