@@ -273,7 +273,9 @@ internal sealed class RoundPhases(
         turns.End(key);
         var draw = context.Draws.Next();
         var scale = Math.Max(1, context.NearestRoundTrip() / BackoffRoundTrip);
-        table.Wait(key, (key.Backoff.Next(draw) * scale) + kinds.Of(key).YieldOf(key, draw));
+        var pause = (key.Backoff.Next(draw) * scale) + kinds.Of(key).YieldOf(key, draw);
+        // Just after an outage of a link, its delays are as long as that outage.
+        table.Wait(key, pause < context.Options.RequestTimeout ? pause : context.Options.RequestTimeout);
     }
 
     /// <summary>Answers the requests of a completed round, and begins the next round.</summary>
