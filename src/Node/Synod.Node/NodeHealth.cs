@@ -227,8 +227,12 @@ internal sealed class NodeHealth
     private bool DoLeadersServe(MemberVerdict verdict)
     {
         var voters = _keys.Membership.List?.Voters.Voters ?? [];
-        return verdict.Stores.All(store => _stores.Find(store)?.Work.Leader is not { } leader || leader == NodeId.None
-            || Reach.Of(leader, verdict, voters, store.Number).IsMajority);
+        return verdict.Stores.All(store => _stores.Find(store)?.Work.Leader is not { } leader || Serves(leader, store));
+
+        // A new leader inherits the writes that wait, which can fill the lines that it has proved before.
+        bool Serves(NodeId leader, StoreName store) =>
+            (verdict.Waiting.All(wait => wait.Store != store.Number) || _proofs.HasSeenLeader(verdict, leader, store))
+            && (leader == NodeId.None || Reach.Of(leader, verdict, voters, store.Number).IsMajority);
     }
 
     private List<Weakness> OfShares(

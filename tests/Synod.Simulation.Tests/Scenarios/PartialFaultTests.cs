@@ -181,6 +181,19 @@ public sealed class PartialFaultTests
     [Fact]
     public void A_leader_that_gets_no_question_in_time_is_replaced() => Run(Combination.Of(536002558022), 536002558022);
 
+    /// <summary>It has led a log, whose backlog still fills its line.</summary>
+    [Fact]
+    public void A_member_leaves_the_load_balancer_between_two_verdicts() =>
+        Run(Combination.Of(245223085450), 245223085450);
+
+    [Fact]
+    public void The_status_promises_no_spare_while_a_new_leader_inherits_a_backlog() =>
+        Run(Combination.Of(245223085262), 245223085262);
+
+    /// <summary>The link has just confirmed bytes from before its outage, and so looks very slow.</summary>
+    [Fact]
+    public void A_refused_repair_does_not_rest_for_minutes() => Run(Combination.Of(245223084434), 245223084434);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = Combination.FaultOf(seed);

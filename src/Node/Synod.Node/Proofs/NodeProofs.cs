@@ -1,3 +1,4 @@
+using Synod.Engine.Lifecycle;
 using Synod.Engine.Membership;
 using Synod.Engine.Proofs;
 using Synod.Node.Machines;
@@ -73,6 +74,10 @@ internal sealed class NodeProofs(StoreContext context, HostedStores stores) : IP
     public int Drains => _links.Standings.Drains;
 
     public Standing StandingOf(NodeId member) => _links.Standings.Of(member);
+
+    /// <summary>Whether all probes of a verdict have begun under this leader.</summary>
+    public bool HasSeenLeader(MemberVerdict verdict, NodeId leader, StoreName store) =>
+        leader != NodeId.None && _traffic.LeadsSince(leader, store) + Probe.SharedFor <= verdict.AskedAt;
 
     public void Ask(NodeId learner = default)
     {

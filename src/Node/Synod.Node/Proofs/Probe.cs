@@ -17,7 +17,7 @@ internal sealed record StoreProbe(ProofStep Step, Probe Probe)
 internal sealed class Probe(Func<Task<bool>> attempt)
 {
     /// <summary>A success answers further questions for this time, which limits the rate of probes.</summary>
-    private static readonly TimeSpan SharedFor = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan SharedFor = TimeSpan.FromSeconds(1);
 
     /// <summary>An attempt can fail at once, for example during an election.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Synod.Contracts;
 using Synod.Engine.Lifecycle;
 using Synod.Engine.Proofs;
@@ -12,11 +13,15 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
     /// <summary>It bridges the time between a request that has timed out and the next one.</summary>
     public static readonly TimeSpan ReportHoldsFor = TimeSpan.FromSeconds(4);
 
-    private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(3);
 
     private readonly ProofLinks _links = context.Links.Proofs;
     private readonly SortedList<uint, WaitingWrites> _writes = [];
+
+    /// <summary>For each store, its leader and the first look that has seen it.</summary>
+    private readonly ConcurrentDictionary<uint, (NodeId Leader, Instant Since)> _leaders = [];
 
     public static bool NeedsVerdict(Instant now, Instant reportedAt, IProofSource proofs) =>
         proofs.Last is not { } last || (reportedAt > last.AskedAt && now - last.AskedAt >= AskEvery);
@@ -24,6 +29,10 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
     /// <summary>See <see cref="MemberVerdict.Waiting"/>. Any thread may call it.</summary>
     public List<(NodeId Member, uint Store)> WaitingAt(Instant now) =>
         [.. from wait in _links.Waits where now - wait.Value < ReportHoldsFor orderby wait.Key select wait.Key];
+
+    /// <summary>Since when a member has led a store; null if that is news. Any thread may call it.</summary>
+    public Instant? LeadsSince(NodeId member, StoreName store) =>
+        _leaders.TryGetValue(store.Number, out var seen) && seen.Leader == member ? seen.Since : null;
 
     /// <summary>Call it once in a heartbeat interval.</summary>
     public void Look(IProofSource proofs)
@@ -38,7 +47,12 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
                 _writes[name.Number] = writes;
             }
             store.Follow(proofs);
-            writes.Take(now, store.Work);
+            var work = store.Work;
+            writes.Take(now, work);
+            if (work.Leader is { } leader && LeadsSince(leader, name) is null)
+            {
+                _leaders[name.Number] = (leader, now);
+            }
             // Every majority of fewer voters has all of them, so none can do better.
             if (voters.Count > 2 && DoWait(name, writes, voters))
             {

@@ -52,13 +52,13 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
 
     /// <summary>Whether that verdict shows a fault of this node that no load on its lines explains.</summary>
     private bool _isFaulty;
+
+    /// <summary>Whether load balancers should leave too. It is set only while there are reliefs.</summary>
+    private bool _hasLostTrial;
     private volatile ClientAdvice _advice;
 
     /// <summary>Any thread may read it.</summary>
     public ClientAdvice Advice => _advice;
-
-    /// <summary>Whether this node still needs reliefs, although the others have managed its clients.</summary>
-    private bool HasLostTrial => _reliefs?.Last - _reliefs?.TriedSince >= (_isFaulty ? RoundTime : TrialTime);
 
     public void Look(Instant now, IProofSource proofs)
     {
@@ -75,13 +75,14 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
             _judged = verdict;
             Judge(_lateVoters.AddTo(now, verdict), self, configuration);
         }
-        FollowReliefs(now, self);
+        FollowReliefs(now);
+        FollowTrial(now, self);
         if (_reliefs is not null && TrafficWatch.NeedsVerdict(now, now, proofs))
         {
             proofs.Ask();
         }
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : HasLostTrial || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : _hasLostTrial || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _backoff.HoldsUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
@@ -110,15 +111,12 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
         }
     }
 
-    private void FollowReliefs(Instant now, NodeId self)
+    private void FollowReliefs(Instant now)
     {
         if (now - _reliefs?.Last >= ReliefHoldsFor)
         {
             _reliefs = null;
-        }
-        if (_reliefs is { } reliefs && !HasLostTrial && DoesAnotherWait(self))
-        {
-            _reliefs = reliefs with { TriedSince = now };
+            _hasLostTrial = false;
         }
         if (!context.Links.Proofs.TakeRelief())
         {
@@ -133,7 +131,27 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
         Check.That(_reliefs.Value.TriedSince <= now && now + ReliefHoldsFor <= _backoff.HoldsUntil);
     }
 
-    /// <summary>A member that is relieved itself does not count, because it can share the fault of this node.</summary>
-    private bool DoesAnotherWait(NodeId self) => view().Members.Any(member => member.IsServing && member.Id != self
-        && context.Links.Proofs.Waits.ContainsKey((member.Id, StoreName.Registers.Number)));
+    /// <summary>The trial is lost if own commands still wait, although the others have managed theirs.</summary>
+    private void FollowTrial(Instant now, NodeId self)
+    {
+        if (_reliefs is not { } reliefs || _hasLostTrial)
+        {
+            return;
+        }
+        // A member that is relieved itself does not count, because it can share the fault of this node.
+        if (view().Members.Any(member => member.IsServing && member.Id != self && DoCommandsWait(now, member.Id)))
+        {
+            _reliefs = reliefs with { TriedSince = now };
+        }
+        else
+        {
+            _hasLostTrial = _isFaulty
+                ? reliefs.Last - reliefs.TriedSince >= RoundTime
+                : now - reliefs.TriedSince >= TrialTime && DoCommandsWait(now, self);
+        }
+    }
+
+    private bool DoCommandsWait(Instant now, NodeId member) =>
+        context.Links.Proofs.Waits.TryGetValue((member, StoreName.Registers.Number), out var reportedAt)
+        && now - reportedAt < 2 * TrafficWatch.ReportEvery;
 }
