@@ -13,8 +13,7 @@ internal sealed class TrafficWatch(StoreContext context, HostedStores stores)
     /// <summary>It bridges the time between a request that has timed out and the next one.</summary>
     public static readonly TimeSpan ReportHoldsFor = TimeSpan.FromSeconds(4);
 
-    public static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
-
+    private static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(3);
 
     private readonly ProofLinks _links = context.Links.Proofs;

@@ -37,6 +37,9 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
     /// <summary>An overload follows the clients of Sentinel to the next member, and shows within this time.</summary>
     private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>A verdict that takes longer waits for a full line, so it would not clear this node.</summary>
+    private static readonly TimeSpan ResultWithin = TimeSpan.FromSeconds(1);
+
     private readonly LateVoters _lateVoters = new(context);
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
 
@@ -52,13 +55,17 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
 
     /// <summary>Whether that verdict shows a fault of this node that no load on its lines explains.</summary>
     private bool _isFaulty;
-
-    /// <summary>Whether load balancers should leave too. It is set only while there are reliefs.</summary>
-    private bool _hasLostTrial;
     private volatile ClientAdvice _advice;
 
     /// <summary>Any thread may read it.</summary>
     public ClientAdvice Advice => _advice;
+
+    /// <summary>Whether this node still needs reliefs, although the others have managed its clients.</summary>
+    private bool HasLostTrial => _reliefs?.Last - _reliefs?.TriedSince >= (_isFaulty ? RoundTime : TrialTime);
+
+    /// <summary>The end of the trial, until a verdict from after that time shows its result.</summary>
+    private Instant? UndecidedSince =>
+        _reliefs?.TriedSince + TrialTime is { } end && !(_judged?.AskedAt >= end) ? end : null;
 
     public void Look(Instant now, IProofSource proofs)
     {
@@ -75,14 +82,14 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
             _judged = verdict;
             Judge(_lateVoters.AddTo(now, verdict), self, configuration);
         }
-        FollowReliefs(now);
-        FollowTrial(now, self);
-        if (_reliefs is not null && TrafficWatch.NeedsVerdict(now, now, proofs))
+        FollowReliefs(now, self);
+        if (UndecidedSince <= now || (_reliefs is not null && TrafficWatch.NeedsVerdict(now, now, proofs)))
         {
             proofs.Ask();
         }
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : _hasLostTrial || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : HasLostTrial || now - UndecidedSince >= ResultWithin ? ClientAdvice.Leave
+            : proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _backoff.HoldsUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
@@ -98,6 +105,11 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
                 IsFit: true)),
         ];
         _isFaulty = Array.Find(voters, voter => voter.Id == self).Reach is { LacksOwnStep: true } or { Blocked: > 0 };
+        if (_reliefs is not null && voters.Count(voter => verdict.CopyOf(voter.Id, store) is null) > voters.Length / 2)
+        {
+            // The line that has delayed these proofs also delays the next relief.
+            context.Links.Proofs.SendIfLinked(self, new ReliefNotice());
+        }
         // A register needs only a majority. A relieved node has no clients that could wait, so it counts as waiting.
         foreach (var voter in voters.Where(static voter => !voter.Reach.IsMajority))
         {
@@ -111,12 +123,15 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
         }
     }
 
-    private void FollowReliefs(Instant now)
+    private void FollowReliefs(Instant now, NodeId self)
     {
         if (now - _reliefs?.Last >= ReliefHoldsFor)
         {
             _reliefs = null;
-            _hasLostTrial = false;
+        }
+        if (_reliefs is { } reliefs && !HasLostTrial && DoesAnotherWait(self))
+        {
+            _reliefs = reliefs with { TriedSince = now };
         }
         if (!context.Links.Proofs.TakeRelief())
         {
@@ -131,27 +146,7 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
         Check.That(_reliefs.Value.TriedSince <= now && now + ReliefHoldsFor <= _backoff.HoldsUntil);
     }
 
-    /// <summary>The trial is lost if own commands still wait, although the others have managed theirs.</summary>
-    private void FollowTrial(Instant now, NodeId self)
-    {
-        if (_reliefs is not { } reliefs || _hasLostTrial)
-        {
-            return;
-        }
-        // A member that is relieved itself does not count, because it can share the fault of this node.
-        if (view().Members.Any(member => member.IsServing && member.Id != self && DoCommandsWait(now, member.Id)))
-        {
-            _reliefs = reliefs with { TriedSince = now };
-        }
-        else
-        {
-            _hasLostTrial = _isFaulty
-                ? reliefs.Last - reliefs.TriedSince >= RoundTime
-                : now - reliefs.TriedSince >= TrialTime && DoCommandsWait(now, self);
-        }
-    }
-
-    private bool DoCommandsWait(Instant now, NodeId member) =>
-        context.Links.Proofs.Waits.TryGetValue((member, StoreName.Registers.Number), out var reportedAt)
-        && now - reportedAt < 2 * TrafficWatch.ReportEvery;
+    /// <summary>A member that is relieved itself does not count, because it can share the fault of this node.</summary>
+    private bool DoesAnotherWait(NodeId self) => view().Members.Any(member => member.IsServing && member.Id != self
+        && context.Links.Proofs.Waits.ContainsKey((member.Id, StoreName.Registers.Number)));
 }
