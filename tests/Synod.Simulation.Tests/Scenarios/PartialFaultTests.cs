@@ -181,10 +181,20 @@ public sealed class PartialFaultTests
     [Fact]
     public void A_leader_that_gets_no_question_in_time_is_replaced() => Run(Combination.Of(536002558022), 536002558022);
 
-    /// <summary>It has led a log, whose backlog still fills its line.</summary>
+    [Theory]
+    [InlineData(245223085450)] // It has led a log, whose backlog still fills its line.
+    [InlineData(1133038806084)] // The verdict after the trial takes two seconds.
+    [InlineData(1041038804937)] // Neither proofs nor further reliefs arrive.
+    public void A_member_behind_a_full_line_leaves_the_load_balancer_in_time(ulong seed) =>
+        Run(Combination.Of(seed), seed);
+
     [Fact]
-    public void A_member_leaves_the_load_balancer_between_two_verdicts() =>
-        Run(Combination.Of(245223085450), 245223085450);
+    public void A_leader_whose_heartbeats_come_and_go_spoils_no_verdict() =>
+        Run(Combination.Of(492820631490), 492820631490);
+
+    [Fact]
+    public void A_frame_that_is_lost_with_its_connection_delays_no_repetition() =>
+        Run(Combination.Of(1137038805600), 1137038805600);
 
     [Fact]
     public void The_status_promises_no_spare_while_a_new_leader_inherits_a_backlog() =>

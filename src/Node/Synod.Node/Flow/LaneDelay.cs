@@ -80,7 +80,12 @@ internal sealed class LaneDelay(SendWindow window)
         return new LinkDelay(IfLate(window.RoundTrip), Max(Waiting(now), _own) + atPeer, _own + _peer.Progress);
     }
 
-    public void Reset() => (_own, _ownUntil, _peer, _peerUntil) = (default, default, default, default);
+    /// <summary>A connection has ended or begun, so the rest of an incomplete frame is no longer on its way.</summary>
+    public void Reset()
+    {
+        Forget();
+        _incomplete = default;
+    }
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
@@ -98,11 +103,13 @@ internal sealed class LaneDelay(SendWindow window)
         return now - _frameAt < HoldsFor ? IfLate(_frameAt - waitsSince) : TimeSpan.Zero;
     }
 
+    private void Forget() => (_own, _ownUntil, _peer, _peerUntil) = (default, default, default, default);
+
     private void ForgetIfOver(Instant now)
     {
         if (now >= _ownUntil && now >= _peerUntil)
         {
-            Reset();
+            Forget();
         }
         else if (now >= _peerUntil + _own)
         {

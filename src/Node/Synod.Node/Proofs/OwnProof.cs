@@ -14,7 +14,9 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
 
     private readonly ProofLinks _links = context.Links.Proofs;
     private readonly NodeId _self = context.Keys.Node.Status.Self;
-    private readonly SortedList<NodeId, OpenQuestion> _questions = [];
+
+    /// <summary>All questions of one asker have the same number, and different peers.</summary>
+    private readonly List<OpenQuestion> _questions = [];
 
     /// <summary>Only listed members get probes, and their numbers are limited.</summary>
     private readonly SortedList<NodeId, LinkProbes> _lanes = [];
@@ -24,7 +26,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     /// <param name="Control">It follows that of the data lane, so that a wrong MTU blocks no heartbeat.</param>
     private sealed record LinkProbes(Probe[] Paced, Probe Control);
 
-    private sealed record OpenQuestion(ulong Number, List<NodeId> Peers, List<Probe> Probes)
+    private sealed record OpenQuestion(NodeId Asker, ulong Number, List<NodeId> Peers, List<Probe> Probes)
     {
         /// <summary>A probe leaves this list for good. Otherwise other questions could prolong this one.</summary>
         public List<Probe> Awaited { get; } = [.. Probes];
@@ -36,8 +38,9 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     {
         var peers = question.Members
             .Where(peer => peer != _self && context.Board.List?.Find(peer) is not null).ToList();
-        if (_questions.TryGetValue(asker, out var open) && open.Number == question.Number
-            && open.Peers.SequenceEqual(peers))
+        _questions.RemoveAll(open => open.Asker == asker && open.Number != question.Number);
+        // The earlier question of a round stays. Otherwise a peer that comes and goes would postpone the answer.
+        if (_questions.Exists(open => open.Asker == asker && open.Peers.SequenceEqual(peers)))
         {
             return;
         }
@@ -51,20 +54,20 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
             probe.Want(now);
             _open.Add(probe);
         }
-        _questions[asker] = new OpenQuestion(question.Number, peers, probes);
+        _questions.Add(new OpenQuestion(asker, question.Number, peers, probes));
     }
 
     public void Turn(Instant now)
     {
         _open.ForEach(probe => probe.Turn(now));
         _open.RemoveAll(static probe => !probe.IsOpen);
-        foreach (var (asker, question) in _questions.ToList())
+        foreach (var question in _questions.ToList())
         {
             question.Awaited.RemoveAll(probe => !probe.DelaysAnswer(now));
             if (question.Awaited.Count == 0)
             {
-                _questions.Remove(asker);
-                _links.Send(asker, new ProofAnswer(question.Number, ProofFor(question)));
+                _questions.Remove(question);
+                _links.Send(question.Asker, new ProofAnswer(question.Number, ProofFor(question)));
             }
         }
     }
