@@ -37,7 +37,7 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
     /// <summary>An overload follows the clients of Sentinel to the next member, and shows within this time.</summary>
     private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>A verdict that takes longer waits for a full line, so it would not clear this node.</summary>
+    /// <summary>A verdict takes longer only if it waits for a full line.</summary>
     private static readonly TimeSpan ResultWithin = TimeSpan.FromSeconds(1);
 
     private readonly LateVoters _lateVoters = new(context);
@@ -88,11 +88,14 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
             proofs.Ask();
         }
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : HasLostTrial || now - UndecidedSince >= ResultWithin ? ClientAdvice.Leave
-            : proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : HasLostTrial || IsResultOverdue(now) || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _backoff.HoldsUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
+
+    /// <summary>A relief from just before the end of the trial stands, unless a verdict soon refutes it.</summary>
+    private bool IsResultOverdue(Instant now) =>
+        now - UndecidedSince >= ResultWithin && UndecidedSince - _reliefs?.Last < ResultWithin;
 
     /// <summary>Each member judges for all, because one behind a full line gets its answers too late.</summary>
     private void Judge(MemberVerdict verdict, NodeId self, Configuration configuration)
