@@ -184,6 +184,7 @@ public sealed class PartialFaultTests
     [Theory]
     [InlineData(245223085450)] // It has led a log, whose backlog still fills its line.
     [InlineData(1133038806084)] // The verdict after the trial takes two seconds.
+    [InlineData(425538783684)] // The first relief comes late, and no proofs arrive.
     [InlineData(1041038804937)] // Neither proofs nor further reliefs arrive.
     public void A_member_behind_a_full_line_leaves_the_load_balancer_in_time(ulong seed) =>
         Run(Combination.Of(seed), seed);

@@ -53,7 +53,7 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
     private (Instant TriedSince, Instant Last)? _reliefs;
     private MemberVerdict? _judged;
 
-    /// <summary>Whether that verdict shows a fault of this node that no load on its lines explains.</summary>
+    /// <summary>Whether that verdict shows more than a backlog of this node, so that no trial is needed.</summary>
     private bool _isFaulty;
     private volatile ClientAdvice _advice;
 
@@ -107,8 +107,10 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
                 voter, HasStalled: false, Reach.Of(voter, verdict, configuration.Voters, store), Standing: default,
                 IsFit: true)),
         ];
-        _isFaulty = Array.Find(voters, voter => voter.Id == self).Reach is { LacksOwnStep: true } or { Blocked: > 0 };
-        if (_reliefs is not null && voters.Count(voter => verdict.CopyOf(voter.Id, store) is null) > voters.Length / 2)
+        var lacksProofs = voters.Count(voter => verdict.CopyOf(voter.Id, store) is null) > voters.Length / 2;
+        _isFaulty = lacksProofs
+            || Array.Find(voters, voter => voter.Id == self).Reach is { LacksOwnStep: true } or { Blocked: > 0 };
+        if (_reliefs is not null && lacksProofs)
         {
             // The line that has delayed these proofs also delays the next relief.
             context.Links.Proofs.SendIfLinked(self, new ReliefNotice());
