@@ -28,44 +28,19 @@ internal enum ClientAdvice
 /// </summary>
 internal sealed class ClientService(StoreContext context, Func<RelayView> view)
 {
-    /// <summary>It bridges the time to the next verdict of a peer, and the way of its notice.</summary>
-    private static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
-
-    /// <summary>The reliefs of one round of verdicts arrive within this time.</summary>
-    private static readonly TimeSpan RoundTime = Proof.StepTimeMax;
-
-    /// <summary>An overload follows the clients of Sentinel to the next member, and shows within this time.</summary>
-    private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(5);
-
-    /// <summary>A verdict takes longer only if it waits for a full line.</summary>
-    private static readonly TimeSpan ResultWithin = TimeSpan.FromSeconds(1);
-
     private readonly LateVoters _lateVoters = new(context);
     private readonly WaitGauge _isolation = new(context.Settings.HeartbeatInterval * 2);
 
     /// <summary>Without its clients the node looks sound, and they would come back at once.</summary>
     private readonly Backoff _backoff = new();
 
-    /// <summary>
-    /// Since when the other members have served without a wait, and the last relief. It is null after a long pause,
-    /// and the back-off holds while it is set.
-    /// </summary>
-    private (Instant TriedSince, Instant Last)? _reliefs;
+    /// <summary>The back-off holds while it runs.</summary>
+    private readonly MasterTrial _trial = new();
     private MemberVerdict? _judged;
-
-    /// <summary>Whether that verdict shows more than a backlog of this node, so that no trial is needed.</summary>
-    private bool _isFaulty;
     private volatile ClientAdvice _advice;
 
     /// <summary>Any thread may read it.</summary>
     public ClientAdvice Advice => _advice;
-
-    /// <summary>Whether this node still needs reliefs, although the others have managed its clients.</summary>
-    private bool HasLostTrial => _reliefs?.Last - _reliefs?.TriedSince >= (_isFaulty ? RoundTime : TrialTime);
-
-    /// <summary>The end of the trial, until a verdict from after that time shows its result.</summary>
-    private Instant? UndecidedSince =>
-        _reliefs?.TriedSince + TrialTime is { } end && !(_judged?.AskedAt >= end) ? end : null;
 
     public void Look(Instant now, IProofSource proofs)
     {
@@ -83,19 +58,15 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
             Judge(_lateVoters.AddTo(now, verdict), self, configuration);
         }
         FollowReliefs(now, self);
-        if (UndecidedSince <= now || (_reliefs is not null && TrafficWatch.NeedsVerdict(now, now, proofs)))
+        if (_trial.NeedsVerdict(now) || (_trial.IsRunning && TrafficWatch.NeedsVerdict(now, now, proofs)))
         {
             proofs.Ask();
         }
         _advice = _isolation.Wait >= 2 * context.Settings.ElectionTimeout ? ClientAdvice.CutOff
-            : HasLostTrial || IsResultOverdue(now) || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
+            : _trial.IsLost(now) || proofs.StandingOf(self).IsDrained ? ClientAdvice.Leave
             : now < _backoff.HoldsUntil ? ClientAdvice.Avoid
             : ClientAdvice.Use;
     }
-
-    /// <summary>A relief from just before the end of the trial stands, unless a verdict soon refutes it.</summary>
-    private bool IsResultOverdue(Instant now) =>
-        now - UndecidedSince >= ResultWithin && UndecidedSince - _reliefs?.Last < ResultWithin;
 
     /// <summary>Each member judges for all, because one behind a full line gets its answers too late.</summary>
     private void Judge(MemberVerdict verdict, NodeId self, Configuration configuration)
@@ -107,10 +78,11 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
                 voter, HasStalled: false, Reach.Of(voter, verdict, configuration.Voters, store), Standing: default,
                 IsFit: true)),
         ];
-        var lacksProofs = voters.Count(voter => verdict.CopyOf(voter.Id, store) is null) > voters.Length / 2;
-        _isFaulty = lacksProofs
-            || Array.Find(voters, voter => voter.Id == self).Reach is { LacksOwnStep: true } or { Blocked: > 0 };
-        if (_reliefs is not null && lacksProofs)
+        var own = Array.Find(voters, voter => voter.Id == self).Reach;
+        var unanswered = voters.Where(voter => verdict.CopyOf(voter.Id, store) is null).ToList();
+        var missesProofs = unanswered.Exists(voter => verdict.Of(voter.Id) is not null);
+        _trial.TakeVerdict(verdict.AskedAt, showsFault: own.LacksOwnStep || own.Blocked > 0 || missesProofs);
+        if (_trial.IsRunning && unanswered.Count > voters.Length / 2)
         {
             // The line that has delayed these proofs also delays the next relief.
             context.Links.Proofs.SendIfLinked(self, new ReliefNotice());
@@ -118,8 +90,7 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
         // A register needs only a majority. A relieved node has no clients that could wait, so it counts as waiting.
         foreach (var voter in voters.Where(static voter => !voter.Reach.IsMajority))
         {
-            var doWritesWait =
-                verdict.Waiting.Contains((voter.Id, store)) || (voter.Id == self && _reliefs is not null);
+            var doWritesWait = verdict.Waiting.Contains((voter.Id, store)) || (voter.Id == self && _trial.IsRunning);
             if (LeaderChoice.ChallengeTo(voter, voters, configuration.Quorums, doWritesWait)
                 is { Successor.Reach.IsQuick: true })
             {
@@ -130,25 +101,18 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
 
     private void FollowReliefs(Instant now, NodeId self)
     {
-        if (now - _reliefs?.Last >= ReliefHoldsFor)
-        {
-            _reliefs = null;
-        }
-        if (_reliefs is { } reliefs && !HasLostTrial && DoesAnotherWait(self))
-        {
-            _reliefs = reliefs with { TriedSince = now };
-        }
+        _trial.Look(now, doOthersWait: _trial.IsRunning && DoesAnotherWait(self));
         if (!context.Links.Proofs.TakeRelief())
         {
             return;
         }
-        if (_reliefs is null)
+        if (!_trial.IsRunning)
         {
             _backoff.Grow(now);
         }
         _backoff.Renew(now);
-        _reliefs = (_reliefs?.TriedSince ?? now, now);
-        Check.That(_reliefs.Value.TriedSince <= now && now + ReliefHoldsFor <= _backoff.HoldsUntil);
+        _trial.TakeRelief(now);
+        Check.That(now + MasterTrial.ReliefHoldsFor <= _backoff.HoldsUntil);
     }
 
     /// <summary>A member that is relieved itself does not count, because it can share the fault of this node.</summary>

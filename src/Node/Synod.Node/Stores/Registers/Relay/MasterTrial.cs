@@ -1,0 +1,75 @@
+using Synod.Engine.Proofs;
+using Synod.Paxos;
+
+namespace Synod.Node.Stores.Registers.Relay;
+
+/// <summary>
+/// Decides whether load balancers should leave a node that Sentinel's clients have just left. A backlog can come from
+/// an overload, which follows those clients. So the other members are tried first, and the node loses only if it still
+/// needs reliefs afterwards.
+/// </summary>
+internal sealed class MasterTrial
+{
+    /// <summary>It bridges the time to the next verdict of a peer, and the way of its notice.</summary>
+    public static readonly TimeSpan ReliefHoldsFor = TimeSpan.FromSeconds(10);
+
+    /// <summary>An overload shows at the next member within this time.</summary>
+    private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>A fault needs only a second round of verdicts. The reliefs of one arrive within this time.</summary>
+    private static readonly TimeSpan RoundTime = Proof.StepTimeMax;
+
+    /// <summary>A verdict takes longer only if it waits for a full line.</summary>
+    private static readonly TimeSpan ResultWithin = TimeSpan.FromSeconds(1);
+
+    /// <summary>Since when the others have served without a wait, and the last relief. Neither decreases.</summary>
+    private (Instant TriedSince, Instant Last)? _reliefs;
+
+    /// <summary>When the last verdict was asked for.</summary>
+    private Instant? _judgedAt;
+
+    /// <summary>Until when a verdict counts that has shown more than a backlog.</summary>
+    private Instant _faultyUntil;
+
+    /// <summary>Whether the last relief still holds.</summary>
+    public bool IsRunning => _reliefs is not null;
+
+    /// <summary>The end of the trial, until a verdict from after that time shows its result.</summary>
+    private Instant? UndecidedSince =>
+        _reliefs?.TriedSince + TrialTime is { } end && !(_judgedAt >= end) ? end : null;
+
+    public bool NeedsVerdict(Instant now) => UndecidedSince <= now;
+
+    /// <summary>A relief from just before the end also stands, unless a verdict soon refutes it.</summary>
+    public bool IsLost(Instant now) =>
+        HasLasted(now) || (now - UndecidedSince >= ResultWithin && UndecidedSince - _reliefs?.Last < ResultWithin);
+
+    public void TakeRelief(Instant now)
+    {
+        Check.That(!(_reliefs?.TriedSince > now || _reliefs?.Last > now));
+        _reliefs = (_reliefs?.TriedSince ?? now, now);
+    }
+
+    public void TakeVerdict(Instant askedAt, bool showsFault)
+    {
+        _judgedAt = askedAt;
+        _faultyUntil = showsFault ? askedAt + ReliefHoldsFor : _faultyUntil;
+    }
+
+    /// <param name="now">The time of the look.</param>
+    /// <param name="doOthersWait">Whether the commands of a member that has clients wait too.</param>
+    public void Look(Instant now, bool doOthersWait)
+    {
+        if (now - _reliefs?.Last >= ReliefHoldsFor)
+        {
+            _reliefs = null;
+        }
+        if (_reliefs is { } reliefs && doOthersWait && !HasLasted(now))
+        {
+            _reliefs = reliefs with { TriedSince = now };
+        }
+    }
+
+    private bool HasLasted(Instant now) =>
+        _reliefs?.Last - _reliefs?.TriedSince >= (now < _faultyUntil ? RoundTime : TrialTime);
+}
