@@ -81,7 +81,7 @@ internal sealed class ClientService(StoreContext context, Func<RelayView> view)
         var own = Array.Find(voters, voter => voter.Id == self).Reach;
         var unanswered = voters.Where(voter => verdict.CopyOf(voter.Id, store) is null).ToList();
         var missesProofs = unanswered.Exists(voter => verdict.Of(voter.Id) is not null);
-        _trial.TakeVerdict(verdict.AskedAt, showsFault: own.LacksOwnStep || own.Blocked > 0 || missesProofs);
+        _trial.TakeVerdict(verdict.AskedAt, isFaulty: own.LacksOwnStep || own.Blocked > 0, missesProofs);
         if (_trial.IsRunning && unanswered.Count > voters.Length / 2)
         {
             // The line that has delayed these proofs also delays the next relief.

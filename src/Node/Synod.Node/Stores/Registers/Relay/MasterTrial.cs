@@ -28,8 +28,11 @@ internal sealed class MasterTrial
     /// <summary>When the last verdict was asked for.</summary>
     private Instant? _judgedAt;
 
-    /// <summary>Until when a verdict counts that has shown more than a backlog.</summary>
-    private Instant _faultyUntil;
+    /// <summary>Whether it shows a fault of this node that no load explains.</summary>
+    private bool _isFaulty;
+
+    /// <summary>A line that delays proofs lets some pass. So a verdict without them counts until this time.</summary>
+    private Instant _missesProofsUntil;
 
     /// <summary>Whether the last relief still holds.</summary>
     public bool IsRunning => _reliefs is not null;
@@ -50,10 +53,11 @@ internal sealed class MasterTrial
         _reliefs = (_reliefs?.TriedSince ?? now, now);
     }
 
-    public void TakeVerdict(Instant askedAt, bool showsFault)
+    public void TakeVerdict(Instant askedAt, bool isFaulty, bool missesProofs)
     {
         _judgedAt = askedAt;
-        _faultyUntil = showsFault ? askedAt + ReliefHoldsFor : _faultyUntil;
+        _isFaulty = isFaulty;
+        _missesProofsUntil = missesProofs ? askedAt + ReliefHoldsFor : _missesProofsUntil;
     }
 
     /// <param name="now">The time of the look.</param>
@@ -70,6 +74,10 @@ internal sealed class MasterTrial
         }
     }
 
-    private bool HasLasted(Instant now) =>
-        _reliefs?.Last - _reliefs?.TriedSince >= (now < _faultyUntil ? RoundTime : TrialTime);
+    private bool HasLasted(Instant now)
+    {
+        // The first verdict can take a line for blocked that has only begun to fill.
+        var needsNoTrial = (_isFaulty && _judgedAt >= _reliefs?.TriedSince) || now < _missesProofsUntil;
+        return _reliefs?.Last - _reliefs?.TriedSince >= (needsNoTrial ? RoundTime : TrialTime);
+    }
 }
