@@ -160,6 +160,7 @@ public sealed class PartialFaultTests
     [Theory]
     [InlineData(702037)]
     [InlineData(702107)]
+    [InlineData(475192270644)] // The second one is slow, so each skip would wait for the lease of the first.
     public void An_upload_takes_substitutes_for_silent_owners_in_time(ulong seed) => Run(Combination.Of(seed), seed);
 
     /// <summary>Its followers prove their reads slowly, although their disks are quick.</summary>
@@ -170,6 +171,7 @@ public sealed class PartialFaultTests
     [Theory]
     [InlineData(536002556082)]
     [InlineData(536002556756)]
+    [InlineData(468192269896)] // One verdict takes its lines for blocked.
     public void An_overload_that_follows_the_clients_empties_no_load_balancer(ulong seed) =>
         Run(Combination.Of(seed), seed);
 

@@ -13,6 +13,7 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
     private readonly StoreRound _round = new(request.Id, node.Actor.Now);
     private readonly IReadOnlyList<NodeId> _owners = layout.OwnersOf(request.Id);
     private readonly List<NodeId> _asked = [];
+    private readonly TaskCompletionSource _complete = new();
 
     /// <summary>The holders that have the chunk, or have not answered yet.</summary>
     private readonly List<Holder> _keeping = [];
@@ -31,6 +32,7 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
         EndIfDecided();
         if (layout.Holders.Count > layout.Copies)
         {
+            _round.ReplaceLate = ReplaceLate;
             node.Actor.Start(ReplaceSilentAsync);
         }
         return _round;
@@ -48,6 +50,15 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
                 AskNext();
             }
         }
+    }
+
+    private Task ReplaceLate()
+    {
+        for (var copy = _round.Stored.Count; copy < layout.Copies && !_round.Ended.IsCompleted; copy++)
+        {
+            AskNext();
+        }
+        return _complete.Task;
     }
 
     private bool HasEnded() => _round.Result.IsCompleted || isAbandoned();
@@ -93,6 +104,10 @@ internal sealed class PlacedCopies(BlobNode node, Layout layout, ChunkPacket req
 
     private void EndIfDecided()
     {
+        if (_round.Stored.Count >= layout.Copies)
+        {
+            _complete.TrySetResult();
+        }
         var hasEnded = _keeping.Count == _round.Stored.Count;
         if (hasEnded)
         {

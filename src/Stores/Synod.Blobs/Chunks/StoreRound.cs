@@ -21,6 +21,12 @@ internal sealed class StoreRound(ChunkId id, Instant begunAt)
     /// <summary>Ends with the last request, which can be after the result.</summary>
     public Task Ended => _ended.Task;
 
+    /// <summary>
+    /// Asks substitutes for the copies that are late; null if there are no other holders. Its task ends when the chunk
+    /// has all its copies, which may never happen.
+    /// </summary>
+    public Func<Task>? ReplaceLate { get; set; }
+
     public void Decide(ChunkStatus status) => _result.TrySetResult(status);
 
     public void End() => _ended.SetResult();

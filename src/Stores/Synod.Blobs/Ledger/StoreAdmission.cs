@@ -72,7 +72,9 @@ internal sealed class StoreAdmission(BlobNode node)
             return true;
         }
         var settled = Task.WhenAll(skips.Select(static open => open.Settled));
-        await Task.WhenAny(settled, round.Ended);
+
+        // Beside a dead member, each new skip needs a whole lease to settle. A further copy is quicker.
+        await Task.WhenAny(settled, round.Ended, round.ReplaceLate?.Invoke() ?? settled);
         if (HasAllCopies())
         {
             return true;
