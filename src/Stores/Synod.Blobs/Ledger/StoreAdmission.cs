@@ -64,7 +64,12 @@ internal sealed class StoreAdmission(BlobNode node)
                 return false;
             }
         }
-        skips.AddRange(Needed().Select(skip => Use(skip, round, patience)));
+        var needed = Needed();
+        if (needed.FindAll(skip => !IsOpen(skip)) is { Count: > 0 } missing)
+        {
+            OpenSkip.OpenAll(missing, node).ForEach(open => _open[open.Skip] = open);
+        }
+        skips.AddRange(needed.Select(skip => Use(skip, round, patience)));
         var areCounted = skips.TrueForAll(open => open.SettledAt <= round.BegunAt);
         await Task.WhenAll(skips.Select(static open => open.Written));
         if (areCounted || HasAllCopies())
@@ -97,15 +102,13 @@ internal sealed class StoreAdmission(BlobNode node)
                 == ChunkStatus.Done;
     }
 
-    /// <summary>Opens a skip unless this process has done so, and keeps it open until the round has ended.</summary>
+    private bool IsOpen(Skip skip) => _open.TryGetValue(skip, out var open) && !open.Written.IsFaulted
+        && (!open.Written.IsCompleted || node.Ledger.Known!.Skips.Contains(skip));
+
+    /// <summary>Keeps a skip open until the round has ended.</summary>
     private OpenSkip Use(Skip skip, StoreRound round, Task patience)
     {
-        if (!_open.TryGetValue(skip, out var open) || open.Written.IsFaulted
-            || (open.Written.IsCompleted && !node.Ledger.Known!.Skips.Contains(skip)))
-        {
-            open = new OpenSkip(skip, node);
-            _open[skip] = open;
-        }
+        var open = _open[skip];
         open.Rounds++;
         node.Actor.Start(async () =>
         {
