@@ -207,6 +207,12 @@ public sealed class PartialFaultTests
     [Fact]
     public void A_refused_repair_does_not_rest_for_minutes() => Run(Combination.Of(245223084434), 245223084434);
 
+    [Theory]
+    [InlineData(510191707731)] // Its delay looks like a distance, but is too long for a spare.
+    [InlineData(510191707901)] // An upload opens the skips of two dead owners.
+    public void The_status_is_true_beside_a_member_whose_links_actor_crawls(ulong seed) =>
+        Run(Combination.Of(seed), seed);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = Combination.FaultOf(seed);

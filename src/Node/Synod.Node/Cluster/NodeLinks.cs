@@ -23,6 +23,8 @@ internal sealed class NodeLinks : IAsyncDisposable
     private readonly IActor _thread;
     private readonly ILogger _log;
     private readonly NodeId _self;
+    private readonly NextTurn _nextTurn = new();
+    private volatile bool _isShared;
     private SharedLinks? _shared;
     private FirstGroupLinks? _first;
     private MemberBoard? _board;
@@ -31,7 +33,7 @@ internal sealed class NodeLinks : IAsyncDisposable
         NodeSetup setup, DirectoryRecord record, MemoryBudget memory, LogActors keys, Func<byte[], byte[]> answer,
         NodeFault fault)
     {
-        (_thread, _log) = (setup.Machine.CreateActor("links", now => _shared!.Turn(now), fault.ActorFailed), setup.Log);
+        (_thread, _log) = (setup.Machine.CreateActor("links", Turn, fault.ActorFailed), setup.Log);
         _self = record.Node;
         Copies = new WaitingCopies(setup.Machine, () => _board?.List, setup.Settings.ElectionTimeout);
         Duplicates = new Duplicates(setup, () => _board?.List);
@@ -95,6 +97,9 @@ internal sealed class NodeLinks : IAsyncDisposable
         return _shared!;
     }
 
+    /// <summary>Ends after a whole turn of the thread that shares the links, or at once before its start.</summary>
+    public Task<bool> AwaitTurnAsync() => _isShared ? _nextTurn.AwaitAsync(_thread.Wake) : Task.FromResult(true);
+
     /// <summary>The core actor of group 0 must have ended, because it can start the thread.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -103,6 +108,13 @@ internal sealed class NodeLinks : IAsyncDisposable
         await Progress.DisposeAsync();
         await Peers.DisposeAsync();
         _thread.Dispose();
+    }
+
+    private Instant Turn(Instant now)
+    {
+        _isShared = true;
+        _nextTurn.Reached();
+        return _shared!.Turn(now);
     }
 
     /// <summary>Such a peer looks healthy, so the missing copy would show only when another member fails.</summary>

@@ -22,6 +22,9 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     private readonly SortedList<NodeId, LinkProbes> _lanes = [];
     private readonly List<Probe> _open = [];
 
+    /// <summary>A slow thread of the links would otherwise pass for a long distance.</summary>
+    private readonly Probe _linksTurn = new(context.Links.AwaitTurnAsync);
+
     /// <param name="Paced">The probes of the data lane and of the bulk lane.</param>
     /// <param name="Control">It follows that of the data lane, so that a wrong MTU blocks no heartbeat.</param>
     private sealed record LinkProbes(Probe[] Paced, Probe Control);
@@ -48,6 +51,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         [
             .. stores.All.SelectMany(static store => store.Probes).Select(static each => each.Probe),
             .. peers.Select(ProbesOf).SelectMany(static link => link.Paced.Append(link.Control)),
+            _linksTurn,
         ];
         foreach (var probe in probes.Where(static probe => !probe.IsOpen))
         {
@@ -96,7 +100,8 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     {
         var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
         {
-            IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer),
+            IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer)
+                || IsSlow(_linksTurn, roundTrip: default),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
