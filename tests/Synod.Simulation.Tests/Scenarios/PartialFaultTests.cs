@@ -209,7 +209,8 @@ public sealed class PartialFaultTests
 
     [Theory]
     [InlineData(510191707731)] // Its delay looks like a distance, but is too long for a spare.
-    [InlineData(510191707901)] // An upload opens the skips of two dead owners.
+    [InlineData(510191707901)]
+    [InlineData(839981803705)] // All members have that delay.
     public void The_status_is_true_beside_a_member_whose_links_actor_crawls(ulong seed) =>
         Run(Combination.Of(seed), seed);
 

@@ -22,7 +22,10 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
     private readonly SortedList<NodeId, LinkProbes> _lanes = [];
     private readonly List<Probe> _open = [];
 
-    /// <summary>A slow thread of the links would otherwise pass for a long distance.</summary>
+    /// <summary>
+    /// A slow thread of the links would otherwise pass for a long distance. Each step of a write waits for it on two
+    /// members, so it has half the time.
+    /// </summary>
     private readonly Probe _linksTurn = new(context.Links.AwaitTurnAsync);
 
     /// <param name="Paced">The probes of the data lane and of the bulk lane.</param>
@@ -101,7 +104,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
         var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer)
-                || IsSlow(_linksTurn, roundTrip: default),
+                || (IsProved(_linksTurn) && _linksTurn.Duration > Proof.QuickStepMax / 2),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
