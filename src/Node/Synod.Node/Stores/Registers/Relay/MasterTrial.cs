@@ -37,15 +37,12 @@ internal sealed class MasterTrial
     /// <summary>Whether the last relief still holds.</summary>
     public bool IsRunning => _reliefs is not null;
 
-    /// <summary>The end of the trial, until a verdict from after that time shows its result.</summary>
-    private Instant? UndecidedSince =>
-        _reliefs?.TriedSince + TrialTime is { } end && !(_judgedAt >= end) ? end : null;
-
-    public bool NeedsVerdict(Instant now) => UndecidedSince <= now;
+    /// <summary>Whether the trial has ended, and no verdict from after its end shows the result.</summary>
+    public bool NeedsVerdict(Instant now) => EndAt(now) is { } end && end <= now && !(_judgedAt >= end);
 
     /// <summary>A relief from just before the end also stands, unless a verdict soon refutes it.</summary>
-    public bool IsLost(Instant now) =>
-        HasLasted(now) || (now - UndecidedSince >= ResultWithin && UndecidedSince - _reliefs?.Last < ResultWithin);
+    public bool IsLost(Instant now) => EndAt(now) is { } end && _reliefs is { Last: var last }
+        && (last >= end || (end - last < ResultWithin && now - end >= ResultWithin && NeedsVerdict(now)));
 
     public void TakeRelief(Instant now)
     {
@@ -68,16 +65,16 @@ internal sealed class MasterTrial
         {
             _reliefs = null;
         }
-        if (_reliefs is { } reliefs && doOthersWait && !HasLasted(now))
+        if (_reliefs is { } reliefs && doOthersWait && reliefs.Last < EndAt(now))
         {
             _reliefs = reliefs with { TriedSince = now };
         }
     }
 
-    private bool HasLasted(Instant now)
+    private Instant? EndAt(Instant now)
     {
         // The first verdict can take a line for blocked that has only begun to fill.
-        var needsNoTrial = (_isFaulty && _judgedAt >= _reliefs?.TriedSince) || now < _missesProofsUntil;
-        return _reliefs?.Last - _reliefs?.TriedSince >= (needsNoTrial ? RoundTime : TrialTime);
+        var isMoreThanBacklog = (_isFaulty && _judgedAt >= _reliefs?.TriedSince) || now < _missesProofsUntil;
+        return _reliefs?.TriedSince + (isMoreThanBacklog ? RoundTime : TrialTime);
     }
 }
