@@ -19,7 +19,7 @@ public sealed class OverloadedReadTests
     [InlineData(180_000, false, 2, 0)]
     [InlineData(360_000, false, 2, 0)]
     [InlineData(170_000, true, 3, 0)]
-    [InlineData(360_000, true, 2, 2)] // Reads wait for the inherited slots, which fill the lines for two seconds.
+    [InlineData(360_000, true, 1, 1)] // The slots that a leader inherits fill its lines for two seconds.
     public void Reads_go_on_when_the_leadership_moves_over_full_lines(
         int bytes, bool doAllWrite, int readersMin, int badSecondsMax) =>
         Run(async cluster =>
