@@ -171,6 +171,7 @@ public sealed class PartialFaultTests
     [Theory]
     [InlineData(536002556082)]
     [InlineData(536002556756)]
+    [InlineData(737213837694)] // The overload shows at the third master only after six seconds.
     [InlineData(468192269896)] // One verdict takes its lines for blocked.
     public void An_overload_that_follows_the_clients_empties_no_load_balancer(ulong seed) =>
         Run(Combination.Of(seed), seed);

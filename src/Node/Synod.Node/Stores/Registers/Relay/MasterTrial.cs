@@ -65,16 +65,16 @@ internal sealed class MasterTrial
         {
             _reliefs = null;
         }
-        if (_reliefs is { } reliefs && doOthersWait && reliefs.Last < EndAt(now))
+        // An overload can show late. It then refutes a lost trial too, unless this node has more than a backlog.
+        if (_reliefs is { } reliefs && doOthersWait && !(IsMoreThanBacklog(now) && IsLost(now)))
         {
             _reliefs = reliefs with { TriedSince = now };
         }
     }
 
-    private Instant? EndAt(Instant now)
-    {
-        // The first verdict can take a line for blocked that has only begun to fill.
-        var isMoreThanBacklog = (_isFaulty && _judgedAt >= _reliefs?.TriedSince) || now < _missesProofsUntil;
-        return _reliefs?.TriedSince + (isMoreThanBacklog ? RoundTime : TrialTime);
-    }
+    private Instant? EndAt(Instant now) => _reliefs?.TriedSince + (IsMoreThanBacklog(now) ? RoundTime : TrialTime);
+
+    /// <summary>The first verdict can take a line for blocked that has only begun to fill.</summary>
+    private bool IsMoreThanBacklog(Instant now) =>
+        (_isFaulty && _judgedAt >= _reliefs?.TriedSince) || now < _missesProofsUntil;
 }
