@@ -33,7 +33,8 @@ internal sealed class NodeLinks : IAsyncDisposable
         NodeSetup setup, DirectoryRecord record, MemoryBudget memory, LogActors keys, Func<byte[], byte[]> answer,
         NodeFault fault)
     {
-        (_thread, _log) = (setup.Machine.CreateActor("links", Turn, fault.ActorFailed), setup.Log);
+        _thread = setup.Machine.CreateActor("links", Turn, fault.ActorFailed);
+        _log = setup.Log;
         _self = record.Node;
         Copies = new WaitingCopies(setup.Machine, () => _board?.List, setup.Settings.ElectionTimeout);
         Duplicates = new Duplicates(setup, () => _board?.List);
