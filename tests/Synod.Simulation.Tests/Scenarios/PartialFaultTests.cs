@@ -215,6 +215,10 @@ public sealed class PartialFaultTests
     public void The_status_is_true_beside_a_member_whose_links_actor_crawls(ulong seed) =>
         Run(Combination.Of(seed), seed);
 
+    [Fact]
+    public void A_spare_with_three_copies_is_quick_enough_for_the_ledger() =>
+        Run(Combination.Of(534954385279), 534954385279);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = Combination.FaultOf(seed);

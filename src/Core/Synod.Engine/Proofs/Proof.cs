@@ -78,6 +78,9 @@ internal sealed record Proof(NodeId Member, IReadOnlyList<CopyProof> Copies, IRe
     /// </summary>
     public static readonly TimeSpan QuickStepMax = TimeSpan.FromMilliseconds(333);
 
+    /// <summary>With placed content, the first upload also writes the ledger of copies, and awaits a lease.</summary>
+    public static readonly TimeSpan QuickStepWithLedgerMax = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Whether it is drained, or tries to be, at the time of its answer.</summary>
     public bool MayStop { get; init; }
 

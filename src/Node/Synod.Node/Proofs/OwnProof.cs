@@ -101,10 +101,13 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
 
     private Proof ProofFor(OpenQuestion question)
     {
+        var quickMax = context.Board.List is { ContentCopies: not 0 }
+            ? Proof.QuickStepWithLedgerMax
+            : Proof.QuickStepMax;
         var links = question.Peers.ConvertAll(peer => new LinkProof(peer, Of(peer))
         {
             IsSlow = LanesFrom(peer).Any(probe => IsSlow(probe, RoundTripTo(peer))) || HasSlowControl(peer)
-                || (IsProved(_linksTurn) && _linksTurn.Duration > Proof.QuickStepMax / 2),
+                || (IsProved(_linksTurn) && _linksTurn.Duration > quickMax / 2),
         });
         var farthest = question.Peers.Select(RoundTripTo).DefaultIfEmpty().Max();
         return new Proof(_self, [.. stores.Statuses.Select(OfCopy)], links) { MayStop = _links.Standings.MayStop };
@@ -114,7 +117,7 @@ internal sealed class OwnProof(StoreContext context, HostedStores stores)
 
         // A read needs two round trips, and so does a long message on a connection that was idle.
         bool IsSlow(Probe probe, TimeSpan roundTrip) =>
-            IsProved(probe) && probe.Duration > Proof.QuickStepMax + (2 * roundTrip);
+            IsProved(probe) && probe.Duration > quickMax + (2 * roundTrip);
 
         // Without room beside the heartbeats, no leader would outlast its election.
         bool HasSlowControl(NodeId peer)

@@ -59,7 +59,7 @@ internal static class MissingProofs
         if (stores.Count > 0)
         {
             yield return new Weakness(
-                stores, member.ToString(), "slow", $"{step} takes more than a third of a second",
+                stores, member.ToString(), "slow", $"{step} takes too long for a spare",
                 $"Check the speed and the load of {part}.");
         }
     }
