@@ -219,6 +219,10 @@ public sealed class PartialFaultTests
     public void A_spare_with_three_copies_is_quick_enough_for_the_ledger() =>
         Run(Combination.Of(534954385279), 534954385279);
 
+    /// <summary>The first read of the probe arrives just before a turn of that actor.</summary>
+    [Fact]
+    public void A_member_whose_apply_actor_crawls_is_no_spare() => Run(Combination.Of(898006781725), 898006781725);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = Combination.FaultOf(seed);

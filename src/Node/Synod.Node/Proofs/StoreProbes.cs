@@ -9,11 +9,10 @@ namespace Synod.Node.Proofs;
 /// <summary>The probes that several stores have in common. None of them changes a revision.</summary>
 internal static class StoreProbes
 {
-    /// <summary>A linearizable read passes the core, the leader and the apply actor.</summary>
     public static StoreProbe[] OfLog(StateMachineNode log) =>
     [
         OfJournal(() => log.Fault is null ? log.Journal : null),
-        new(ProofStep.CatchUp, () => QueryAsync(log, isLinearizable: true, static () => true)),
+        new(ProofStep.CatchUp, () => CatchUpAsync(log)),
     ];
 
     /// <param name="journal">Returns null if the store does not run.</param>
@@ -23,30 +22,39 @@ internal static class StoreProbes
         {
             return Task.FromResult(false);
         }
-        var synced = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var synced = NewEnd();
         running.Probe(() => synced.SetResult(true));
         return synced.Task;
     });
 
     /// <summary>The file is written on the apply actor, so that no command of the state machine sees it.</summary>
     public static StoreProbe OfStateFiles(StateMachineNode log, ProbeFile file) =>
-        new(ProofStep.Files, () => QueryAsync(log, isLinearizable: false, file.TryWrite));
+        new(ProofStep.Files, () =>
+        {
+            var end = NewEnd();
+            log.Submit(new Query(isLinearizable: false, end, () => end.SetResult(file.TryWrite())));
+            return end.Task;
+        });
 
-    private static Task<bool> QueryAsync(StateMachineNode log, bool isLinearizable, Func<bool> step)
+    /// <summary>
+    /// A linearizable read passes the core, the leader and the apply actor. It begins in a turn of that actor,
+    /// because it could otherwise arrive just before one, and take a slow actor for a quick one.
+    /// </summary>
+    private static Task<bool> CatchUpAsync(StateMachineNode log)
     {
-        var query = new Query(isLinearizable, step);
-        log.Submit(query);
-        return query.Result;
+        var end = NewEnd();
+        var read = new Query(isLinearizable: true, end, () => end.SetResult(true));
+        log.Submit(new Query(isLinearizable: false, end, () => log.Submit(read)));
+        return end.Task;
     }
 
-    private sealed class Query(bool isLinearizable, Func<bool> step) : QueryRequest(isLinearizable)
+    private static TaskCompletionSource<bool> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private sealed class Query(bool isLinearizable, TaskCompletionSource<bool> end, Action step)
+        : QueryRequest(isLinearizable)
     {
-        private readonly TaskCompletionSource<bool> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public override void Run(IStateMachine state) => step();
 
-        public Task<bool> Result => _end.Task;
-
-        public override void Run(IStateMachine state) => _end.SetResult(step());
-
-        public override void Fail(Failure failure) => _end.SetResult(false);
+        public override void Fail(Failure failure) => end.SetResult(false);
     }
 }

@@ -55,7 +55,7 @@ internal static class MissingProofs
             .Where(store => sender is not null || proof.Of(store) is { Works: true, IsSlow: true })
             .Select(static store => store.Text).ToList();
         var step = sender is null ? "a step of a write" : $"a message of up to 16 KiB from {sender}";
-        var part = sender is null ? "its processor and its disk" : "that line";
+        var part = sender is null ? "its processor and its disk" : "that line, and of this member's processor";
         if (stores.Count > 0)
         {
             yield return new Weakness(
