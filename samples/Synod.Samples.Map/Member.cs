@@ -1,29 +1,22 @@
-using System.Diagnostics;
 using Synod.Paxos;
 using Synod.Paxos.Drivers;
 using Synod.Storage.Durable;
 
 /// <summary>One copy of the map. It has a directory and a thread of its own.</summary>
-internal sealed class Member
+internal sealed class Member : IDisposable
 {
     private readonly Map _map = new();
     private readonly ReplicatedLog _log;
+    private readonly RecordFile _store;
+    private readonly DriverThread _thread;
 
     public Member(NodeId self, IWaitingTransport transport)
     {
         // page: map-loop
-        var store = new RecordFile($"map-{self}.synod");
+        _store = new RecordFile($"map-{self}.synod");
         var options = new DriverOptions { Report = line => Console.Error.WriteLine($"{self}: {line}") };
-        _log = new ReplicatedLog(store, transport, _map, options);
-        new Thread(() =>
-        {
-            var clock = Stopwatch.StartNew();
-            while (true)
-            {
-                var idle = _log.Turn(clock.Elapsed);
-                transport.WaitForFrame(idle);
-            }
-        }).Start();
+        _log = new ReplicatedLog(_store, transport, _map, options);
+        _thread = new DriverThread(_log, transport.WaitForFrame);
         // end of page
     }
 
@@ -58,6 +51,12 @@ internal sealed class Member
         return outcome.Task;
     }
     // end of page
+
+    public void Dispose()
+    {
+        _thread.Dispose();
+        _store.Dispose();
+    }
 
     private static bool HasRecords(NodeId member)
     {

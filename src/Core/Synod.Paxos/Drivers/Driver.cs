@@ -4,8 +4,8 @@ namespace Synod.Paxos.Drivers;
 
 /// <summary>
 /// One member of a <see cref="ReplicatedLog"/> or a <see cref="ReplicatedRegister"/>. Its host has one duty: it calls
-/// <see cref="Turn"/> in a loop. The driver has no thread and no clock, and does I/O only through the host's store and
-/// transport.
+/// <see cref="Turn"/> in a loop, or lets a <c>DriverThread</c> do so. The driver has no thread and no clock, and does
+/// I/O only through the host's store and transport.
 /// </summary>
 /// <remarks>
 /// Any thread may make requests. All calls back to the application happen within the constructor or a turn. If one of
@@ -49,6 +49,11 @@ public abstract class Driver
 
     /// <summary>All members. They never change.</summary>
     public Configuration Cluster => Store.Cluster;
+
+    internal TimeSpan FailureTimeout => Options.FailureTimeout;
+
+    /// <summary>Whether the turn waits for the store. Any thread may ask.</summary>
+    internal bool IsWriting => Store.IsWriting;
 
     private protected DriverOptions Options { get; }
 
@@ -110,7 +115,7 @@ public abstract class Driver
         }
         catch (Exception e)
         {
-            var later = _requests.Stop(e);
+            var later = Stop(e);
             if (later.Count > 0)
             {
                 throw new AggregateException([e, .. later]);
@@ -122,6 +127,9 @@ public abstract class Driver
             Volatile.Write(ref _isInTurn, false);
         }
     }
+
+    /// <inheritdoc cref="OpenRequests.Stop"/>
+    internal List<Exception> Stop(Exception failure) => _requests.Stop(failure);
 
     /// <summary>Queues a request. The next turn passes it to <paramref name="begin"/>.</summary>
     private protected void Submit(Action<Request> begin, Action<Outcome> ended)

@@ -13,6 +13,7 @@ internal sealed class MemberStore
     private List<object> _recovered;
     private long _snapshotBytes;
     private long _appendedBytes;
+    private volatile bool _isWriting;
 
     /// <summary>Reads the store, and begins a new life in it.</summary>
     public MemberStore(IRecordStore store, DriverOptions options)
@@ -46,6 +47,8 @@ internal sealed class MemberStore
     public ulong Life { get; }
 
     public WriteLedger Writes { get; }
+
+    public bool IsWriting => _isWriting;
 
     /// <summary>The new records must outweigh the last snapshot, so that a large state is written rarely.</summary>
     public bool IsSnapshotDue => _appendedBytes >= Math.Max(_snapshotAfterBytes, _snapshotBytes);
@@ -90,7 +93,9 @@ internal sealed class MemberStore
     {
         object[] all = [Identity, new Started(Life), Writes.CountWrite(), .. records];
         byte[][] frames = [.. all.Select(PaxosCodec.Encode)];
+        _isWriting = true;
         _store.Replace(frames);
+        _isWriting = false;
         _snapshotBytes = LengthOf(frames);
         _appendedBytes = 0;
     }
@@ -98,7 +103,9 @@ internal sealed class MemberStore
     private void AppendUncounted(object[] records)
     {
         byte[][] frames = [.. records.Select(PaxosCodec.Encode)];
+        _isWriting = true;
         _store.Append(frames);
+        _isWriting = false;
         _appendedBytes += LengthOf(frames);
     }
 
