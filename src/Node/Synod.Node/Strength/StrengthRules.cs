@@ -20,9 +20,10 @@ internal static class StrengthRules
     public const string CheckDisk =
         "Check the disk and the mount of this member. If the disk does not recover, replace it." + DrainFirst;
 
+    /// <summary>Only this remedy names steps that can lose writes, because they are wrong beside a leader.</summary>
     private const string RemedyWithoutLeader =
-        "It needs a leader first. If a majority has new disks, none comes: run synod recover on a member that has kept "
-        + "its data, or synod restore.";
+        "It needs a leader first, so start the other members, and check the network to them. If a majority has new "
+        + "disks, none comes: run synod recover on a member that has kept its data, or synod restore.";
 
     /// <summary>Learners and removed members do not count, because no quorum needs them.</summary>
     public static bool ShouldVote(MemberEntry member) => member.Role is MemberRole.Voter or MemberRole.Joining;
@@ -42,8 +43,8 @@ internal static class StrengthRules
         var found = counted.SelectMany(member => OfMember(member, stores, reportsOf(member), ifLost)).ToList();
         if (HasNoLeader(stores[0], counted.SelectMany(member => reportsOf(member) ?? [])))
         {
-            found = found.ConvertAll(
-                static each => each.Cause == "incomplete" ? each with { Remedy = RemedyWithoutLeader } : each);
+            found = found.ConvertAll(static each =>
+                each.Cause is "incomplete" or "unavailable" ? each with { Remedy = RemedyWithoutLeader } : each);
         }
         if (counted.Count < votersWanted)
         {
@@ -145,8 +146,7 @@ internal static class StrengthRules
                 + "them, replace or delete the objects in the log."),
             { Condition: StoreCondition.Unavailable } => (
                 "unavailable", ProblemOr("cannot serve"),
-                "Start the other members, and check the network to them. If a majority has lost its disks, only synod "
-                + "recover or synod restore helps."),
+                "Start any member that is down, and check the speed and the load of the lines to this one."),
             _ => ("incomplete", ProblemOr("lacks data or its vote"), Wait),
         };
 

@@ -38,6 +38,19 @@ public sealed class StrengthRulesTests
     internal void A_member_that_is_down_counts_only_if_it_should_vote(MemberRole role, int count) =>
         Assert.Equal(count, Of(role, null).Count);
 
+    [Theory]
+    [InlineData(StoreCondition.Ready, false)]
+    [InlineData(StoreCondition.Unavailable, true)]
+    internal void A_recovery_is_advised_only_if_no_member_has_a_leader(StoreCondition ofOthers, bool isAdvised)
+    {
+        var members = Enumerable.Range(1, 3).Select(static number =>
+            new MemberEntry(new NodeId((uint)number), 1, $"n{number}", $"http://n{number}:2380", MemberRole.Voter));
+        var found = StrengthRules.Weaknesses(
+            [.. members], 0, s_stores,
+            member => [new CopyReport("keys", member.Name == "n1" ? StoreCondition.Unavailable : ofOthers, "")]);
+        Assert.Equal(isAdvised, found[0].Remedy.Contains("synod recover", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_joining_member_without_a_report_has_no_vote_yet() =>
         Assert.StartsWith("keys on n1: has no vote yet.", Assert.Single(Of(MemberRole.Joining, [])).Text);
