@@ -223,6 +223,10 @@ public sealed class PartialFaultTests
     [Fact]
     public void A_member_whose_apply_actor_crawls_is_no_spare() => Run(Combination.Of(898006781725), 898006781725);
 
+    /// <summary>Short messages cause fifty syncs a second, and the lines carry only 33 KiB/s.</summary>
+    [Fact]
+    public void The_reports_of_syncs_leave_room_for_heartbeats() => Run(Combination.Of(447778937913), 447778937913);
+
     private static void RunNarrow(ulong seed, Traffic traffic, Place place = Place.AllLinks)
     {
         var drawn = Combination.FaultOf(seed);

@@ -30,9 +30,11 @@ internal sealed class ProgressGate(ProgressLedger ledger)
 
     /// <summary>The connected lanes.</summary>
     private readonly List<Link> _links = [];
+
+    /// <summary>The stores that have synced since their last news.</summary>
+    private readonly HashSet<StoreName> _advanced = [];
     private Instant _reportAt;
     private Instant _repeatAt;
-    private bool _hasNews;
 
     /// <summary>Whether every frame passes unchanged, unless it <see cref="IsReport"/>.</summary>
     public bool IsOpen => ledger.WentBack is null && _links.TrueForAll(static link => link.IsOpen);
@@ -66,29 +68,40 @@ internal sealed class ProgressGate(ProgressLedger ledger)
     }
 
     /// <summary>A journal has come further.</summary>
-    public void Advanced() => _hasNews = true;
+    public void Advanced(StoreName store) => _advanced.Add(store);
 
     /// <summary>Returns the reports to send now. Call it after each input, and at each heartbeat.</summary>
     /// <param name="now">The current instant.</param>
     /// <param name="isLast">A store closes, so its news cannot wait for <see cref="ReportGap"/>.</param>
     public IReadOnlyList<(NodeId To, PeerLane Lane, byte[] Report)> TakeDue(Instant now, bool isLast = false)
     {
-        var (repeats, tells) = (now >= _repeatAt, _hasNews && (isLast || now >= _reportAt));
+        var (repeats, tells) = (now >= _repeatAt, _advanced.Count > 0 && (isLast || now >= _reportAt));
         _repeatAt = repeats ? now + RepeatEvery : _repeatAt;
-        (_reportAt, _hasNews) = tells ? (now + ReportGap, false) : (_reportAt, _hasNews);
         List<(NodeId, PeerLane, byte[])>? due = null;
         foreach (var link in _links)
         {
-            if (link.IsReportDue || repeats
-                || (tells && link.Up.Lane == PeerLane.Control && ledger.NeedsNews(link.Up.From)))
+            var isWhole = link.IsReportDue || repeats;
+            if (isWhole || (tells && link.Up.Lane == PeerLane.Control && ledger.NeedsNews(link.Up.From)))
             {
                 link.IsReportDue = false;
-
-                // A higher position would replace the peer's evidence before this node has judged it.
-                var report = ledger.ReportFor(link.Up.From, showsPositions: link.IsOpen && ledger.WentBack is null);
-                (due ??= []).Add((link.Up.From, link.Up.Lane, report));
+                (due ??= []).Add((link.Up.From, link.Up.Lane, ReportOn(link, isWhole)));
             }
         }
+        if (tells)
+        {
+            _reportAt = now + ReportGap;
+            _advanced.Clear();
+        }
         return due ?? (IReadOnlyList<(NodeId, PeerLane, byte[])>)[];
+    }
+
+    private byte[] ReportOn(Link link, bool isWhole)
+    {
+        // A higher position would replace the peer's evidence before this node has judged it.
+        var showsPositions = link.IsOpen && ledger.WentBack is null;
+        // A member of 0.5.0 would forget the claims that a short report leaves out.
+        return showsPositions && !isWhole && link.Up.FeatureLevel > LinkLevel.Predecessor
+            ? ledger.NewsOf(_advanced)
+            : ledger.ReportFor(link.Up.From, showsPositions);
     }
 }

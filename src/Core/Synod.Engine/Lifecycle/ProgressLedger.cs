@@ -118,6 +118,20 @@ internal sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> m
         return JournalProgress.Write(entries);
     }
 
+    /// <summary>A report of these journals alone. A whole one after each sync would fill a narrow line.</summary>
+    public byte[] NewsOf(IReadOnlySet<StoreName> advanced)
+    {
+        List<JournalProgress> entries = [];
+        foreach (var store in _stores.Values)
+        {
+            if (advanced.Contains(store.Name) && members() is { } list)
+            {
+                entries.Add(OwnOf(store, list.Origin));
+            }
+        }
+        return JournalProgress.Write(entries);
+    }
+
     /// <summary>
     /// Whether a peer gets each advance at once. Among learners that would cost the square of their number.
     /// </summary>
@@ -139,7 +153,10 @@ internal sealed class ProgressLedger(NodeId self, ulong run, Func<MemberList?> m
         {
             return false;
         }
-        _claims[from] = Array.FindAll(entries, entry => entry.Member == self);
+        if (Array.FindAll(entries, entry => entry.Member == self) is [_, ..] claims)
+        {
+            _claims[from] = claims;
+        }
         var list = members();
         foreach (var entry in entries)
         {

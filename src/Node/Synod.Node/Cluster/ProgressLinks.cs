@@ -75,7 +75,7 @@ internal sealed class ProgressLinks : IPeers, IAsyncDisposable
         lock (_deciding)
         {
             _ledger.Synced(store, upTo);
-            _gate.Advanced();
+            _gate.Advanced(store);
             if (isFirst && _isStarted)
             {
                 _ledger.Judge();

@@ -216,13 +216,13 @@ public sealed class ProgressTests
         gate.Take(Up(PeerLane.Control));
         gate.Take(Up(PeerLane.Data));
         gate.TakeDue(default);
-        gate.Advanced();
+        gate.Advanced(Store);
         Assert.Single(gate.TakeDue(default));
-        gate.Advanced();
+        gate.Advanced(Store);
         Assert.Empty(gate.TakeDue(default));
         var later = default(Instant) + ProgressGate.ReportGap;
         Assert.Single(gate.TakeDue(later));
-        gate.Advanced();
+        gate.Advanced(Store);
         Assert.Single(gate.TakeDue(later, isLast: true));
         Assert.Empty(gate.TakeDue(later + ProgressGate.ReportGap));
         Assert.Equal(2, gate.TakeDue(later + ProgressGate.RepeatEvery).Count);
@@ -237,8 +237,44 @@ public sealed class ProgressTests
         var gate = new ProgressGate(Start(First, 100, list.With(list.Find(Second)! with { Role = peer })));
         gate.Take(Up(PeerLane.Control));
         gate.TakeDue(default);
-        gate.Advanced();
+        gate.Advanced(Store);
         Assert.Equal(reports, gate.TakeDue(default).Count);
+    }
+
+    [Theory]
+    [InlineData(LinkLevel.Own, 1)]
+    [InlineData(LinkLevel.Predecessor, 2)]
+    public void A_sync_is_reported_without_the_other_journals_except_to_the_last_release(uint level, int entries)
+    {
+        var node = Start(First, 100);
+        node.Open(StoreName.Keys, new DataIdentity(7), null);
+        node.Synced(StoreName.Keys, 5);
+        var gate = new ProgressGate(node);
+        gate.Take(Up(PeerLane.Control) with { FeatureLevel = level });
+        gate.Take(Frame(PeerLane.Control, JournalProgress.Write([])));
+        gate.TakeDue(default);
+
+        node.Synced(Store, 200);
+        gate.Advanced(Store);
+
+        var report = JournalProgress.Read(Assert.Single(gate.TakeDue(default)).Report)!;
+        Assert.Equal(entries, report.Length);
+        Assert.Contains(report, static entry => entry.UpTo == 200);
+    }
+
+    [Fact]
+    public void A_short_report_leaves_the_claims_for_a_store_that_opens_later()
+    {
+        var witness = Witness();
+        var node = new ProgressLedger(First, ++_runs, static () => List);
+        node.Take(Second, new DataIdentity(2), witness.ReportFor(First));
+        node.Take(Second, new DataIdentity(2), witness.NewsOf(new HashSet<StoreName> { Store }));
+
+        node.Open(Store, new DataIdentity(1), null);
+        node.Synced(Store, 150);
+        node.Judge();
+
+        Assert.Equal(Store, node.WentBack);
     }
 
     private static PeerEvent Up(PeerLane lane) =>
