@@ -155,7 +155,7 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         LogLevel.Information,
-        "a peer reported chosen slots that no connected member has; they are ignored for now")]
+        "no peer has delivered the slots that this node lacks; if that repeats, check the lines to it")]
     public static partial void ChosenReportForgotten(this ILogger log);
 
     [LoggerMessage(
