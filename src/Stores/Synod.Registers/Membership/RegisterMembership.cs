@@ -28,6 +28,9 @@ internal sealed class RegisterMembership(
     private Configuration? _configuration;
     private ulong _durableAfter;
     private ParkedRequests? _parked;
+
+    /// <summary>Has the answers of the last actor that waited for the disk; null unless the node switches.</summary>
+    private PacketOutbox? _lastOutbox;
     private RescanProgress _progress;
     private bool _isActorNew;
     private bool _hasEndedRescan;
@@ -145,6 +148,7 @@ internal sealed class RegisterMembership(
     {
         _parked ??= new ParkedRequests();
         Actor?.Park(_parked);
+        _lastOutbox ??= Context?.Outbox;
         (Actor, Context, _configuration) = (null, null, configuration);
         Transactions.Serving = null;
         if (_durableAfter <= storage.Records.PersistedUpTo)
@@ -156,6 +160,10 @@ internal sealed class RegisterMembership(
     private void Begin(Configuration configuration)
     {
         _configuration = null;
+        // To the protocol these answers are only late. Without them, their requests would wait for a timer.
+        _lastOutbox?.Flush();
+        _lastOutbox?.Release(storage.Records.PersistedUpTo);
+        _lastOutbox = null;
         var parked = _parked!;
         _parked = null;
         var self = environment.Self;
