@@ -64,7 +64,7 @@ internal sealed class RedisApi : IConnectionApi
         var log = loggers.CreateLogger("Synod.Api.Redis");
         _troubles = new ClientLog("Redis", log);
         _connections = new OpenConnections(_time, log);
-        var registers = _registers = new RegisterCalls(_node, _answers, _time);
+        var registers = _registers = new RegisterCalls(_node, _answers, _time, options.QueueDelayMax);
         _relay = options.Relay ?? new LocalRelay();
         var members = new MemberMessages(_relay, _requests);
         (_subscriptions, _publisher) = (new Subscriptions(members, _answers), new Publisher(members));

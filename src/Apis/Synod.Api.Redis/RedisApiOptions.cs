@@ -1,3 +1,4 @@
+using Synod.Api.Redis.Connections;
 using Synod.Hosting.Security;
 using Synod.Hosting.Serving;
 using Synod.Node.Stores.Registers.Relay;
@@ -65,6 +66,9 @@ internal sealed record RedisApiOptions
 
     /// <summary>Draws the seed of each script's <c>math.random</c>. Several threads use it at once.</summary>
     internal Random Random { get; init; } = Random.Shared;
+
+    /// <summary>How long a transaction may wait behind others of this node.</summary>
+    internal TimeSpan QueueDelayMax { get; init; } = PromptRegisters.DelayMax;
 
     /// <summary>Reaches the APIs of the other members; null if there are none.</summary>
     internal IMemberRelay? Relay { get; init; }

@@ -1,4 +1,5 @@
 using Synod.Simulator.Catalog;
+using Synod.Simulator.Fairness;
 
 namespace Synod.Simulation.Tests;
 
@@ -8,4 +9,8 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [Fact]
     public void Each_request_on_a_contended_key_ends_in_time_and_a_holder_keeps_its_lock() =>
         TestSeeds.RunBatch(ApiWorlds.Fairness, output);
+
+    [Fact]
+    public void A_transaction_that_waits_for_seconds_behind_another_of_its_node_ends_in_time() =>
+        Assert.Empty(new FairnessWorld(661575688526).Run());
 }

@@ -152,8 +152,9 @@ internal sealed class FairnessWorld
 
         var options = new RedisApiOptions { Random = new Random(_chance.Below(int.MaxValue)) };
         var api = new RedisApi(
-            IsPatient ? new PatientRegisters(process.Node) : process.Node, options, NullLoggerFactory.Instance,
-            new ProcessTime(process));
+            IsPatient ? new PatientRegisters(process.Node) : process.Node,
+            IsPatient ? options with { QueueDelayMax = FinishWithin } : options,
+            NullLoggerFactory.Instance, new ProcessTime(process));
         return () => new RedisCompetitor(this, process, api, _chance.Fork());
     }
 

@@ -13,11 +13,11 @@ namespace Synod.Api.Redis.Keys;
 
 /// <summary>Single requests to the registers, for commands that run alone.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it needs no disposal.")]
-internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, TimeProvider time)
+internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, TimeProvider time, TimeSpan delayMax)
 {
     /// <summary>One <see cref="LongCall"/> runs at a time. The others wait before they lock any key.</summary>
     private readonly SemaphoreSlim _longCall = new(1);
-    private readonly ExecQueues _execs = new(node, time);
+    private readonly ExecQueues _execs = new(node, time, delayMax);
 
     /// <summary>Runs a command or script that reads all its keys before it writes.</summary>
     /// <param name="database">The database of the keys.</param>
@@ -39,7 +39,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, Time
 
     public async Task<ReadOnlyMemory<byte>> RunLongAsync(LongCall call)
     {
-        if (!await _longCall.WaitAsync(PromptRegisters.DelayMax).ConfigureAwait(false))
+        if (!await _longCall.WaitAsync(delayMax).ConfigureAwait(false))
         {
             return ComputeCall.ErrorOf(FailureText.OfChange(RegisterFailure.TooManyRequests));
         }

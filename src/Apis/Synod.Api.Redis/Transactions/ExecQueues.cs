@@ -8,7 +8,7 @@ namespace Synod.Api.Redis.Transactions;
 /// Queues the EXECs of this node that need the keys of a running one. They would wait for its locks anyway, and then
 /// share one transaction, in the order of their arrival. Any thread may call it.
 /// </summary>
-internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
+internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan delayMax)
 {
     /// <summary>The most EXECs of one transaction. The queue itself has at most one for each connection.</summary>
     private const int SharedMax = 256;
@@ -139,7 +139,7 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time)
         node.Submit(running);
     }
 
-    private bool IsOverdue(Entry entry) => time.GetElapsedTime(entry.Since) > PromptRegisters.DelayMax;
+    private bool IsOverdue(Entry entry) => time.GetElapsedTime(entry.Since) > delayMax;
 
     private void Claim(ExecQueue queue, PartsCall call)
     {

@@ -15,7 +15,7 @@ public sealed class SharedExecTests : IRegisterNode
     private readonly Queue<PartsCall> _submitted = new();
     private readonly ExecQueues _queues;
 
-    public SharedExecTests() => _queues = new(this, TimeProvider.System);
+    public SharedExecTests() => _queues = new(this, TimeProvider.System, new RedisApiOptions().QueueDelayMax);
 
     string? IRegisterNode.Fault => null;
 
