@@ -35,6 +35,60 @@ public sealed class DriverThreadTests
     }
 
     [Fact]
+    public async Task A_callback_can_dispose_it_and_then_the_store_and_the_transport()
+    {
+        var register = NewRegister(members: 1);
+        var started = new TaskCompletionSource<DriverThread>();
+        var disposed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        register.Read(_ =>
+        {
+            var open = ChangeAsync(register);
+            started.Task.Result.Dispose();
+            _host.OnWrite = _host.OnReceive = () => throw new ObjectDisposedException("host");
+            disposed.SetResult(open.IsCompleted);
+            // The code behind an await goes on here, for as long as it likes.
+            _release.Task.Wait();
+        });
+        _ = ChangeAsync(register);
+        var thread = new DriverThread(register, _ => _host.OnReceive?.Invoke(), _failure.SetResult);
+        started.SetResult(thread);
+        Assert.True(await WithinPatience(disposed.Task));
+        await Task.Delay(FailureTimeout * 15, TestContext.Current.CancellationToken);
+        _release.SetResult();
+        await AssertEndsWithoutFailure(thread);
+    }
+
+    [Fact]
+    public async Task A_callback_that_disposes_it_hides_no_failure()
+    {
+        var register = NewRegister(members: 3);
+        var started = new TaskCompletionSource<DriverThread>();
+        var thrown = new IOException("closed socket");
+        _host.OnReceive = () => throw thrown;
+        register.Read(_ => started.Task.Result.Dispose());
+        started.SetResult(Start(register));
+        Assert.Same(thrown, await WithinPatience(_failure.Task));
+    }
+
+    [Fact]
+    public async Task A_callback_that_repeats_its_request_makes_no_failure_of_a_shutdown()
+    {
+        var register = NewRegister(members: 3);
+        void Read() => register.Read(_ => Read());
+        Read();
+        await AssertEndsWithoutFailure(Start(register));
+    }
+
+    [Fact]
+    public async Task A_second_thread_is_refused_and_the_first_goes_on()
+    {
+        var register = NewRegister(members: 1);
+        using var thread = Start(register);
+        Assert.Contains("has a thread", Assert.Throws<InvalidOperationException>(() => Start(register)).Message);
+        Assert.Equal(OutcomeKind.Done, (await WithinPatience(ChangeAsync(register))).Kind);
+    }
+
+    [Fact]
     public async Task A_wait_that_throws_stops_the_driver()
     {
         var register = NewRegister(members: 3);
@@ -85,6 +139,14 @@ public sealed class DriverThreadTests
         var outcome = new TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously);
         register.Change(static _ => Value.FromText("a"), outcome.SetResult);
         return outcome.Task;
+    }
+
+    /// <summary>The failure would arrive on another thread, just after the end.</summary>
+    private async Task AssertEndsWithoutFailure(DriverThread thread)
+    {
+        thread.Dispose();
+        await Task.Delay(FailureTimeout, TestContext.Current.CancellationToken);
+        Assert.Null(_failure.Task.IsCompleted ? await _failure.Task : null);
     }
 
     private DriverThread Start(Driver driver) => new(driver, Thread.Sleep, _failure.SetResult);

@@ -14,11 +14,19 @@ public sealed class DriverThread : IDisposable
 
     private readonly Driver _driver;
     private readonly Action<TimeSpan> _wait;
+    private readonly Thread _thread;
+    private readonly OperationCanceledException _shutdown = new("Its thread has ended.");
+
+    /// <summary>Only the driver's thread uses it.</summary>
+    private readonly List<Exception> _ofCallbacks = [];
 
     /// <summary>The first failure, or null after <see cref="Dispose"/>.</summary>
     private readonly TaskCompletionSource<Exception?> _end = new();
     private volatile bool _isDisposed;
     private volatile bool _hasTurned;
+
+    /// <summary>Then no request is open, so the callback may take as long as it likes.</summary>
+    private volatile bool _isDisposedByCallback;
 
     /// <summary>Starts the threads. They keep the process alive until they end.</summary>
     /// <param name="driver">A log or a register.</param>
@@ -31,22 +39,40 @@ public sealed class DriverThread : IDisposable
     /// blocks for ten times <see cref="DriverOptions.FailureTimeout"/>; the open requests then end only when the call
     /// returns. Without this argument, the exception ends the process.
     /// </param>
+    /// <exception cref="InvalidOperationException">The driver has had a thread before.</exception>
     public DriverThread(Driver driver, Action<TimeSpan> wait, Action<Exception>? failed = null)
     {
         ArgumentNullException.ThrowIfNull(driver);
         ArgumentNullException.ThrowIfNull(wait);
+        if (!driver.TryReserveForThread())
+        {
+            throw new InvalidOperationException(
+                "This driver has a thread, or has had one. For a restart, reopen its store for a new driver.");
+        }
         _driver = driver;
         _wait = wait;
         failed ??= failure => throw new InvalidOperationException($"The member {driver.Self} has stopped.", failure);
-        new Thread(Run) { Name = $"Synod driver {driver.Self}", IsBackground = true }.Start();
+        _thread = new Thread(Run) { Name = $"Synod driver {driver.Self}", IsBackground = true };
+        _thread.Start();
         new Thread(() => Watch(failed)) { Name = $"Synod watch {driver.Self}" }.Start();
     }
 
-    /// <summary>Waits for the end of the turn, and ends the open requests. Dispose the store afterwards.</summary>
+    /// <summary>
+    /// Ends the turns and the open requests. Dispose the store and the transport afterwards. Any thread may call it,
+    /// and so may the callback of a request.
+    /// </summary>
     public void Dispose()
     {
         _isDisposed = true;
-        _end.Task.Wait();
+        if (Thread.CurrentThread == _thread)
+        {
+            _isDisposedByCallback = true;
+            _ofCallbacks.AddRange(_driver.Stop(_shutdown));
+        }
+        else
+        {
+            _end.Task.Wait();
+        }
     }
 
     private void Run()
@@ -63,10 +89,10 @@ public sealed class DriverThread : IDisposable
         }
         catch (Exception e)
         {
-            failure = e;
+            failure = e.InnerException == _shutdown ? null : e;
         }
-        var ofCallbacks = _driver.Stop(failure ?? new OperationCanceledException("Its thread has ended."));
-        _end.TrySetResult(failure ?? (ofCallbacks.Count > 0 ? new AggregateException(ofCallbacks) : null));
+        _ofCallbacks.AddRange(_driver.Stop(failure ?? _shutdown));
+        _end.TrySetResult(failure ?? (_ofCallbacks.Count > 0 ? new AggregateException(_ofCallbacks) : null));
     }
 
     private void Watch(Action<Exception> failed)
@@ -74,7 +100,7 @@ public sealed class DriverThread : IDisposable
         var interval = _driver.FailureTimeout;
         for (var checks = 0; !_end.Task.Wait(interval); _hasTurned = false)
         {
-            checks = _hasTurned || _driver.IsWriting ? 0 : checks + 1;
+            checks = _hasTurned || _driver.IsWriting || _isDisposedByCallback ? 0 : checks + 1;
             if (checks == ChecksWithoutTurnMax)
             {
                 _end.TrySetResult(new TimeoutException(

@@ -31,6 +31,7 @@ public abstract class Driver
     private readonly TurnClock _clock = new();
     private readonly DroppedFrames _dropped;
     private bool _isInTurn;
+    private bool _hasThread;
 
     private protected Driver(IRecordStore store, ITransport transport, DriverOptions? options)
     {
@@ -127,6 +128,9 @@ public abstract class Driver
             Volatile.Write(ref _isInTurn, false);
         }
     }
+
+    /// <summary>Succeeds once, because a second thread would bring a second clock.</summary>
+    internal bool TryReserveForThread() => !Interlocked.Exchange(ref _hasThread, true);
 
     /// <inheritdoc cref="OpenRequests.Stop"/>
     internal List<Exception> Stop(Exception failure) => _requests.Stop(failure);

@@ -68,8 +68,8 @@ internal sealed class MemberStore
         }
     }
 
-    public static InvalidOperationException Unexpected(object record) =>
-        new($"The store holds a {record.GetType()}. Open it with the kind of driver that has written it.");
+    public static InvalidOperationException OfOtherKind() =>
+        new("Another kind of driver has written this store. A log and a register each need their own.");
 
     /// <summary>The algorithm's records from earlier lives. Only the first call returns them.</summary>
     public List<object> TakeRecovered()

@@ -42,6 +42,8 @@ internal sealed class OpenRequests
         {
             Interlocked.Decrement(ref _count);
             ended(outcome);
+            // A callback that has stopped the driver may have disposed the store, so the turn must not go on.
+            ThrowIfStopped();
         });
         var arrival = new Arrival(request, begin);
         _arrived.Enqueue(arrival);
@@ -75,10 +77,11 @@ internal sealed class OpenRequests
     }
 
     /// <summary>Refuses new requests, and ends all open ones, even if their callbacks throw.</summary>
-    /// <returns>The exceptions of the callbacks. A callback that makes a new request throws one.</returns>
+    /// <param name="failure">The cause. The first one stays.</param>
+    /// <returns>The exceptions of the callbacks, except those that only report this stop.</returns>
     public List<Exception> Stop(Exception failure)
     {
-        Interlocked.Exchange(ref _failure, failure);
+        failure = Interlocked.CompareExchange(ref _failure, failure, null) ?? failure;
         while (TakeArrival() is { } arrival)
         {
             _begun.Enqueue(arrival.Request);
@@ -95,7 +98,7 @@ internal sealed class OpenRequests
                 thrown.Add(e);
             }
         }
-        return thrown;
+        return thrown.FindAll(e => e.InnerException != failure);
     }
 
     public void ThrowIfStopped()

@@ -144,9 +144,9 @@ public sealed class ReplicatedLog : Driver
     private Snapshot Recover()
     {
         var records = Store.TakeRecovered();
-        if (records.Find(static record => record is not (SnapshotPiece or StateRecord)) is { } foreign)
+        if (records.Exists(static record => record is not (SnapshotPiece or StateRecord)))
         {
-            throw MemberStore.Unexpected(foreign);
+            throw MemberStore.OfOtherKind();
         }
         var snapshot = Snapshot.Join(records.OfType<SnapshotPiece>()) ?? StoreEmptyState();
         _state.Restore(snapshot);

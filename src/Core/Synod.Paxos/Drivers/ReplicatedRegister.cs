@@ -27,7 +27,7 @@ public sealed class ReplicatedRegister : Driver
     {
         foreach (var record in Store.TakeRecovered())
         {
-            _stored = record as RegisterState? ?? throw MemberStore.Unexpected(record);
+            _stored = record as RegisterState? ?? throw MemberStore.OfOtherKind();
         }
         _state = _stored;
         _changes = new OwnChanges(Self, Cluster, Options, Broadcast);

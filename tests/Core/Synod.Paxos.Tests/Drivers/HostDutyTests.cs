@@ -51,9 +51,11 @@ public sealed class HostDutyTests
         List<Outcome> outcomes = [];
         leader.Store.Failure = new IOException("disk full");
         leader.Append("a", _ => leader.Append("a", outcomes.Add));
-        leader.Append("b", outcomes.Add);
+        var ofCallback = new InvalidOperationException("a mistake in a callback");
+        leader.Append("b", _ => throw ofCallback);
+        leader.Append("c", outcomes.Add);
         var thrown = Assert.Throws<AggregateException>(() => leader.Driver!.Turn(_cluster.Clock));
-        Assert.Same(leader.Store.Failure, thrown.InnerException);
+        Assert.Equal([leader.Store.Failure, ofCallback], thrown.InnerExceptions);
         Assert.Single(outcomes);
     }
 
