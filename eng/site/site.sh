@@ -38,6 +38,8 @@ aspnet=$(dotnet --list-runtimes | sed -n 's|^Microsoft\.AspNetCore\.App \(11\..*
 cp "$aspnet"/*.dll "$work/references"
 
 dotnet tool restore
+# Aspire's dependencies name a part of MessagePack 2, which Synod's version replaces here. So docfx.json allows a
+# missing reference.
 dotnet_tool docfx metadata "$work/docfx.json" --warningsAsErrors
 # A link to a missing page or heading is a warning.
 dotnet_tool docfx build "$work/docfx.json" --warningsAsErrors
