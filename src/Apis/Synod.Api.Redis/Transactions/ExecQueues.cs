@@ -93,6 +93,7 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan
             {
                 var begun = new ExecQueue();
                 Claim(begun, call);
+                call.WhenEnded = () => EndIfEmpty(begun);
                 call.WhenFree = () => RunNext(begun);
                 return false;
             }
@@ -100,6 +101,21 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan
             queue.Waiting.Add(new Entry(call, time.GetTimestamp()));
             Claim(queue, call);
             return true;
+        }
+    }
+
+    /// <summary>
+    /// A client that has its keys to itself gains nothing from the queue. Its next call locks the first key while the
+    /// last one still applies its other writes.
+    /// </summary>
+    private void EndIfEmpty(ExecQueue queue)
+    {
+        lock (_gate)
+        {
+            if (queue.Waiting.Count == 0)
+            {
+                DropKeys(queue);
+            }
         }
     }
 
@@ -114,8 +130,7 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan
             queue.Waiting.RemoveRange(0, overdue.Count);
             if (queue.Waiting.Count == 0 || queue.Keys.Count > KeptKeysMax)
             {
-                queue.Keys.ForEach(key => _queues.Remove(key));
-                queue.Keys.Clear();
+                DropKeys(queue);
             }
 
             queue.Waiting.ForEach(entry => Claim(queue, entry.Call));
@@ -129,7 +144,11 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan
         }
 
         var running = next[0].Call;
-        if (next.Count > 1)
+        if (next.Count == 1)
+        {
+            running.WhenEnded = () => EndIfEmpty(queue);
+        }
+        else
         {
             running = new PartsCall(ExecParts.Join(next.ConvertAll(static entry => entry.Call.Parts)), heavy: []);
             running.WhenEnded = () => Answer(queue, next, running);
@@ -150,6 +169,12 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan
                 queue.Keys.Add(key);
             }
         }
+    }
+
+    private void DropKeys(ExecQueue queue)
+    {
+        queue.Keys.ForEach(key => _queues.Remove(key));
+        queue.Keys.Clear();
     }
 
     private readonly record struct Entry(PartsCall Call, long Since);

@@ -98,14 +98,43 @@ public sealed class SharedExecTests : IRegisterNode
     {
         var first = Exec("INCR a", "INCR b");
         first.IsApplying = true;
-        RunAll();
         Exec("INCR a", "INCR b");
+        RunAll();
         Exec("INCR a", "INCR b");
         Assert.Empty(_submitted);
 
         first.Applied();
 
         Assert.Equal(1, RunAll());
+    }
+
+    [Fact]
+    public void A_call_without_rivals_begins_while_the_last_one_applies_its_writes()
+    {
+        var first = Exec("INCR a", "INCR b");
+        first.IsApplying = true;
+        RunAll();
+
+        Exec("INCR a", "INCR b");
+        Assert.Single(_submitted);
+
+        // The end of the first call must not take the keys from the queue of the second.
+        first.Applied();
+        Exec("INCR a", "INCR b");
+        Assert.Single(_submitted);
+        Assert.Equal(2, RunAll());
+    }
+
+    [Fact]
+    public void A_queue_ends_with_the_answer_of_its_last_call()
+    {
+        Exec("INCR a", "INCR b");
+        Exec("INCR a", "INCR b").IsApplying = true;
+        RunAll();
+
+        Exec("INCR a", "INCR b");
+
+        Assert.Single(_submitted);
     }
 
     [Fact]
