@@ -115,7 +115,7 @@ internal sealed class SharedLinks
     /// <summary>Opens the links of a group. May be called from any thread, also while other groups run.</summary>
     /// <param name="group">The number of the group, lower than <see cref="GroupsMax"/>, which is not open now.</param>
     /// <param name="identity">The identity of this node's data directory of the group.</param>
-    /// <param name="wake">Wakes the core actor of the group.</param>
+    /// <param name="wake">Wakes the core actor of the group, or runs a short turn of it.</param>
     /// <param name="name">The name that peers must share; null if the number alone identifies the group.</param>
     public IPeers Open(uint group, DataIdentity identity, Action wake, GroupName? name = null)
     {
