@@ -12,7 +12,9 @@ internal static class ProjectSources
     private static readonly CSharpParseOptions Language = new(LanguageVersion.Preview);
 
     private static readonly string ReferencePack = Directory
-        .GetDirectories(RuntimeEnvironment.GetRuntimeDirectory() + "../../../packs/Microsoft.NETCore.App.Ref", "10.*")
+        .GetDirectories(
+            RuntimeEnvironment.GetRuntimeDirectory() + "../../../packs/Microsoft.NETCore.App.Ref",
+            $"{Environment.Version.Major}.*")
         .Max()!;
 
     private static readonly List<MetadataReference> Framework =
