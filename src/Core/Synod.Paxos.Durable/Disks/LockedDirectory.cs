@@ -130,7 +130,7 @@ public sealed class LockedDirectory : IDataFiles
     private SafeFileHandle Lock()
     {
         var file = System.IO.Path.Combine(Path, FileDisk.LockFile);
-        var inUse = $"The data directory {Path} is in use by another process.";
+        var inUse = $"The data directory {Path} is in use by another process, or is still open in this one.";
         if (!_portable && OperatingSystem.IsLinux())
         {
             var handle = LinuxCalls.OpenFile(file, create: true, truncate: false);

@@ -58,8 +58,8 @@ public sealed class DriverThread : IDisposable
     }
 
     /// <summary>
-    /// Ends the turns and the open requests. Dispose the store and the transport afterwards. Any thread may call it,
-    /// and so may the callback of a request.
+    /// Ends the turns and the open requests. Dispose the store and the transport afterwards. Any other thread may
+    /// call it, and so may the callback of a request. The transport and the state machine must not.
     /// </summary>
     public void Dispose()
     {
