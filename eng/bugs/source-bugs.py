@@ -486,8 +486,6 @@ LIFE_BUGS = [
     ("life: age after a restart", "each restart loses some of the age of a key", [
         (REGISTERS + "Expiry/AgeCatchUp.cs", "if (_waiting is null && context",
          "_waiting ??= BUG ? [] : null;\n        if (_waiting is null && context")]),
-    ("life: damaged value stops", "a member stops at a damaged value, also when a refill needs its vote", [
-        (ENGINE + "Values/ValueFallback.cs", "IsAlone => Members == 1;", "IsAlone => Members == 1 || BUG;")]),
     ("life: age of a lease", "each new leader gives a lease its full time again", [
         (STORE + "Leases/LeaseKeeper.cs", "if (_term.HasInherited)", "if (_term.HasInherited && !BUG)")]),
     ("life: age of a session", "each new leader gives a ZooKeeper session its full time again", [
@@ -704,13 +702,20 @@ PARTIAL_FAULT_BUGS = [
 FIRST_PARTIAL_FAULT_BUG = len(BUGS) + 1
 BUGS += PARTIAL_FAULT_BUGS
 
+LOST_VALUE_BUGS = [
+    ("value: no peer is awaited", "a member treats a damaged value as if it had no peers", [
+        (ENGINE + "Values/ValueFallback.cs", "IsAlone => Members == 1;", "IsAlone => Members == 1 || BUG;")]),
+]
+FIRST_LOST_VALUE_BUG = len(BUGS) + 1
+BUGS += LOST_VALUE_BUGS
+
 # The name of each kind of world (see kind_of), for --worlds.
 WORLDS = ("log", "registers", "zodb", "members", "catch-up", "whole-nodes", "transactions", "lives", "lives", "lives",
           "three-copies", "redis", "locks", "tree", "real-disks", "users", "founding", "fairness", "slowness",
-          "partial-faults")
+          "partial-faults", "lost-values")
 
 # The most seeds of some kinds of worlds (see kind_of). A seed of these takes seconds, and real disks have no world.
-SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0, 15: 40, 16: 40, 18: 80, 19: 400}
+SEEDS_MAX = {7: 40, 8: 40, 9: 40, 10: 40, 13: 40, 14: 0, 15: 40, 16: 40, 18: 80, 19: 400, 20: 200}
 
 # The seeds of a kind run in steps.
 STEPS_MAX = 80
@@ -721,11 +726,11 @@ def kind_of(number):
     """The worlds that can show a bug: 0 the log, 1 registers, 2 objects, 3 members, 4 catch-up, 5 whole nodes,
     6 transactions, 7 the life of a cluster, 8 a life with full disks and slow backups, 9 one with slow links and
     an absent member, 10 a cluster that places its chunks, 11 Redis, 12 locks, 13 the tree, 14 none,
-    15 users and revocations, 16 the founding, 17 fairness, 18 slowness, 19 partial faults."""
+    15 users and revocations, 16 the founding, 17 fairness, 18 slowness, 19 partial faults, 20 lost values."""
     firsts = (FIRST_REGISTER_BUG, FIRST_OBJECT_BUG, FIRST_MEMBER_BUG, FIRST_CATCH_UP_BUG, FIRST_NODE_BUG,
               FIRST_TRANSACTION_BUG, FIRST_LIFE_BUG, FIRST_SPACE_BUG, FIRST_LINK_BUG, FIRST_SHARE_BUG,
               FIRST_REDIS_BUG, FIRST_LOCK_BUG, FIRST_TREE_BUG, FIRST_DISK_BUG, FIRST_USER_BUG, FIRST_FOUNDING_BUG,
-              FIRST_FAIRNESS_BUG, FIRST_SLOWNESS_BUG, FIRST_PARTIAL_FAULT_BUG)
+              FIRST_FAIRNESS_BUG, FIRST_SLOWNESS_BUG, FIRST_PARTIAL_FAULT_BUG, FIRST_LOST_VALUE_BUG)
     return sum(number >= first for first in firsts)
 
 
@@ -746,6 +751,7 @@ RARE = {
     "node: restart moves the vote": "Instances_that_restart_with_their_disks_change_no_member",
     "node: damaged one takes no call": "A_copy_that_knows_no_present_member_is_refilled_by_its_callers",
     "node: copy does not wait": "An_old_copy_does_not_vote_while_its_only_witness_is_down",
+    "life: age of a refilled key": "A_catch_up_brings_the_age",
     "life: age after a restart": "Rolling_restarts_keep_the_age",
     "life: age of a lease": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
     "life: age of a session": "A_dead_clients_lease_and_session_end_however_often_the_leader_changes",
@@ -818,6 +824,7 @@ while (Console.ReadLine() is { } line)
             17 => ApiWorlds.Fairness.Run(new SeedRun(numbers[0])).Violations,
             18 => SlownessWorlds.Slowness.Run(new SeedRun(numbers[0])).Violations,
             19 => PartialFaultWorlds.PartialFaults.Run(new SeedRun(numbers[0])).Violations,
+            20 => OutageWorlds.LostValues.Run(new SeedRun(numbers[0])).Violations,
             _ => new NodeWorld(numbers[0]).Run().Violations,
         };
         violation = violations.Count > 0 ? violations[0].ReplaceLineEndings(" ") : "";

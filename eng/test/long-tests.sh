@@ -116,7 +116,8 @@ long_bugs_stores() {
 }
 
 long_bugs_nodes() {
-  find_planted_bugs bugs-nodes whole-nodes lives three-copies users founding slowness partial-faults
+  find_planted_bugs bugs-nodes whole-nodes lives three-copies users founding slowness partial-faults \
+    lost-values
 }
 
 long_bugs_disks() {
