@@ -23,7 +23,7 @@ internal sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity,
     /// <summary>Whether the actor of the shared links takes the events. Any thread may read it.</summary>
     public bool IsShared => _shared is not null;
 
-    /// <summary>Replaces the wake for the events of the shared links. It may run the core's turn.</summary>
+    /// <inheritdoc cref="GroupPeers.TakeInput"/>
     public Action? TakeInput { get; init; }
 
     /// <summary>Makes group 0 share the links from its next turn on. Any thread may call it.</summary>
@@ -67,7 +67,7 @@ internal sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity,
     {
         if (_isWanted && !IsShared)
         {
-            _shared = shared.TakeOver(_up, identity, TakeInput ?? wakeCore);
+            _shared = shared.TakeOver(_up, identity, wakeCore, TakeInput);
             startSharing();
         }
         if (_shared is { } peers)

@@ -115,11 +115,12 @@ internal sealed class SharedLinks
     /// <summary>Opens the links of a group. May be called from any thread, also while other groups run.</summary>
     /// <param name="group">The number of the group, lower than <see cref="GroupsMax"/>, which is not open now.</param>
     /// <param name="identity">The identity of this node's data directory of the group.</param>
-    /// <param name="wake">Wakes the core actor of the group, or runs a short turn of it.</param>
+    /// <param name="wake">Wakes the core actor of the group.</param>
     /// <param name="name">The name that peers must share; null if the number alone identifies the group.</param>
-    public IPeers Open(uint group, DataIdentity identity, Action wake, GroupName? name = null)
+    /// <param name="takeInput">See <see cref="GroupPeers.TakeInput"/>.</param>
+    public IPeers Open(uint group, DataIdentity identity, Action wake, GroupName? name = null, Action? takeInput = null)
     {
-        var peers = new GroupPeers(this, group, identity, wake) { Name = name };
+        var peers = new GroupPeers(this, group, identity, wake) { Name = name, TakeInput = takeInput };
         Check.That(group < GroupsMax && _changes.TryPost(new Change(group, peers, NodeId.None, "")));
         return peers;
     }
@@ -148,17 +149,18 @@ internal sealed class SharedLinks
         {
             Retry(now);
         }
+        _groups.ForEach(static group => group.EndPosting());
         return taken == EventsPerTurn ? now : _retryAt;
     }
 
     /// <summary>Opens group 0 on lanes that it has used directly until now. Call it before the first turn.</summary>
-    internal IPeers TakeOver(IEnumerable<PeerEvent> lanesUp, DataIdentity identity, Action wake)
+    internal IPeers TakeOver(IEnumerable<PeerEvent> lanesUp, DataIdentity identity, Action wake, Action? takeInput)
     {
         foreach (var up in lanesUp)
         {
             RemoteOf(up.From).Up[(int)up.Lane] = up;
         }
-        _groups.Add(new GroupPeers(this, 0, identity, wake));
+        _groups.Add(new GroupPeers(this, 0, identity, wake) { TakeInput = takeInput });
         return _groups[^1];
     }
 

@@ -236,7 +236,7 @@ internal sealed class GroupHost : IAsyncDisposable
         {
             return new NoPeers();
         }
-        return _links.Open(_group.Number, directory.Record.Identity, _actors.TakeInput, name);
+        return _links.Open(_group.Number, directory.Record.Identity, _actors.WakeCore, name, _actors.TakeInput);
     }
 
     private IStateMachine CreateMachine(string state, bool hasRun)
