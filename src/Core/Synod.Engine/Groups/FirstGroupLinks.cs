@@ -23,9 +23,6 @@ internal sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity,
     /// <summary>Whether the actor of the shared links takes the events. Any thread may read it.</summary>
     public bool IsShared => _shared is not null;
 
-    /// <inheritdoc cref="GroupPeers.TakeInput"/>
-    public Action? TakeInput { get; init; }
-
     /// <summary>Makes group 0 share the links from its next turn on. Any thread may call it.</summary>
     public void Share()
     {
@@ -67,7 +64,7 @@ internal sealed class FirstGroupLinks(SharedLinks shared, DataIdentity identity,
     {
         if (_isWanted && !IsShared)
         {
-            _shared = shared.TakeOver(_up, identity, wakeCore, TakeInput);
+            _shared = shared.TakeOver(_up, identity, wakeCore);
             startSharing();
         }
         if (_shared is { } peers)

@@ -44,9 +44,6 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     private long _framesDropped;
     private int _takes;
 
-    /// <summary>The bytes of the events that the present turn of the links has added; null without an event.</summary>
-    private long? _postedBytes;
-
     /// <summary>The number of the group.</summary>
     public uint Group => group;
 
@@ -56,14 +53,8 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
     /// <summary>The name that peers must share; null if the number alone identifies the group.</summary>
     public GroupName? Name { get; init; }
 
-    /// <summary>Replaces the wake after short input. It may run a turn of the group's core.</summary>
-    public Action? TakeInput { get; init; }
-
     /// <summary>Frames that were dropped because the group did not take them in time.</summary>
     public long FramesDropped => Volatile.Read(ref _framesDropped);
-
-    /// <summary>A core's turn for more input would delay the packets of all other groups.</summary>
-    private bool HasShortInput => TakeInput is not null && _postedBytes <= ThreadPolicy.BytesMax;
 
     /// <inheritdoc/>
     public bool TrySend(NodeId to, PeerLane lane, ReadOnlySpan<byte> frame) => group == 0
@@ -140,20 +131,6 @@ internal sealed class GroupPeers(SharedLinks shared, uint group, DataIdentity id
             Interlocked.Increment(ref lane.Links);
         }
         lane.Events.Enqueue(e);
-        _postedBytes = (_postedBytes ?? 0) + e.Frame.Length;
-        if (!HasShortInput)
-        {
-            wake();
-        }
-    }
-
-    /// <summary>Ends a turn of the links. Its short events share one turn of the core.</summary>
-    public void EndPosting()
-    {
-        if (HasShortInput)
-        {
-            TakeInput!();
-        }
-        _postedBytes = null;
+        wake();
     }
 }

@@ -117,10 +117,9 @@ internal sealed class SharedLinks
     /// <param name="identity">The identity of this node's data directory of the group.</param>
     /// <param name="wake">Wakes the core actor of the group.</param>
     /// <param name="name">The name that peers must share; null if the number alone identifies the group.</param>
-    /// <param name="takeInput">See <see cref="GroupPeers.TakeInput"/>.</param>
-    public IPeers Open(uint group, DataIdentity identity, Action wake, GroupName? name = null, Action? takeInput = null)
+    public IPeers Open(uint group, DataIdentity identity, Action wake, GroupName? name = null)
     {
-        var peers = new GroupPeers(this, group, identity, wake) { Name = name, TakeInput = takeInput };
+        var peers = new GroupPeers(this, group, identity, wake) { Name = name };
         Check.That(group < GroupsMax && _changes.TryPost(new Change(group, peers, NodeId.None, "")));
         return peers;
     }
@@ -149,18 +148,17 @@ internal sealed class SharedLinks
         {
             Retry(now);
         }
-        _groups.ForEach(static group => group.EndPosting());
         return taken == EventsPerTurn ? now : _retryAt;
     }
 
     /// <summary>Opens group 0 on lanes that it has used directly until now. Call it before the first turn.</summary>
-    internal IPeers TakeOver(IEnumerable<PeerEvent> lanesUp, DataIdentity identity, Action wake, Action? takeInput)
+    internal IPeers TakeOver(IEnumerable<PeerEvent> lanesUp, DataIdentity identity, Action wake)
     {
         foreach (var up in lanesUp)
         {
             RemoteOf(up.From).Up[(int)up.Lane] = up;
         }
-        _groups.Add(new GroupPeers(this, 0, identity, wake) { TakeInput = takeInput });
+        _groups.Add(new GroupPeers(this, 0, identity, wake));
         return _groups[^1];
     }
 

@@ -74,17 +74,14 @@ internal sealed class NodeLinks : IAsyncDisposable
     public ReportLinks Reports { get; }
 
     /// <summary>Creates the links of group 0. Call it once, after the members are set.</summary>
-    public FirstGroupLinks OpenFirst(DataIdentity identity, LogActors keys)
+    public FirstGroupLinks OpenFirst(DataIdentity identity, Action wakeCore)
     {
         _shared = new SharedLinks(Reports, Peers.Limits.ReceiveBytesMax, _thread.Wake)
         {
             PeerLacksGroup = (peer, number) => ReportLackingPeer(peer, number, identity),
             Members = () => _board!.List,
         };
-        return _first = new FirstGroupLinks(_shared, identity, keys.WakeCore, _thread.Start)
-        {
-            TakeInput = keys.TakeInput,
-        };
+        return _first = new FirstGroupLinks(_shared, identity, wakeCore, _thread.Start);
     }
 
     /// <summary>Lets the members of group 0 decide who gets links in the other stores.</summary>

@@ -160,34 +160,6 @@ public sealed class SharedLinksTests
         Assert.Equal((PeerEventKind.LinkUp, Now), (up.Kind, up.Identity));
     }
 
-    /// <summary>The packets of all stores wait while the links run the turn of a core.</summary>
-    [Theory]
-    [InlineData(1, 100, true)]
-    [InlineData(10, 100, true)]
-    [InlineData(100, 100, false)]
-    [InlineData(1, 500_000, false)]
-    public void Only_short_input_gets_an_inline_turn_and_shares_it(int frames, int frameBytes, bool isInline)
-    {
-        var wakes = 0;
-        var turns = 0;
-        _links.Open(Group, Own, () => wakes++, takeInput: () => turns++);
-        Post(PeerEventKind.LinkUp);
-        Hello(Now);
-        Turn();
-        wakes = turns = 0;
-        var packet = new ByteWriter();
-        GroupPacket.Begin(packet, GroupPacketKind.Frame, Group);
-        packet.Take(frameBytes);
-        var frame = new PeerEvent(PeerEventKind.Frame, Peer, PeerLane.Data, packet.Memory, DataIdentity.None, null);
-        _network.Events.AddRange(Enumerable.Repeat(frame, frames));
-
-        Turn();
-        Turn();
-
-        Assert.Equal(isInline ? 1 : 0, turns);
-        Assert.Equal(!isInline, wakes > 0);
-    }
-
     private void Pass(int seconds)
     {
         for (var end = _now + TimeSpan.FromSeconds(seconds); _now < end; _now += TimeSpan.FromMilliseconds(500))

@@ -42,7 +42,7 @@ internal sealed class GroupHost : IAsyncDisposable
         _watch = new JournalWatch(group.StoreName, context.Journals);
         Log = context.Setup.Loggers.CreateLogger($"Synod.Group.{group.Name}");
         Order = new GroupOrder(group, Log);
-        _actors = new LogActors(context.Machine, Log, Fault, context.Settings.TurnsInline);
+        _actors = new LogActors(context.Machine, Log, Fault);
     }
 
     public ILogger Log { get; }
@@ -236,7 +236,7 @@ internal sealed class GroupHost : IAsyncDisposable
         {
             return new NoPeers();
         }
-        return _links.Open(_group.Number, directory.Record.Identity, _actors.WakeCore, name, _actors.TakeInput);
+        return _links.Open(_group.Number, directory.Record.Identity, _actors.WakeCore, name);
     }
 
     private IStateMachine CreateMachine(string state, bool hasRun)

@@ -39,7 +39,7 @@ internal sealed class KeysStore : IHostedStore, IStoreShortage
             new JournalOptions { Identity = record.Identity, MustExist = record.JournalBegun },
             MemoryBudget.KeysCommandBytesMax));
         var environment = new NodeEnvironment(
-            directory.Identity, journal, links.OpenFirst(record.Identity, actors), Observer,
+            directory.Identity, journal, links.OpenFirst(record.Identity, actors.WakeCore), Observer,
             setup.Machine.NextRandom(), actors.Wakes);
         Service = new KeyValueNode(Options, environment, Observer);
         Node.Membership.Gate.IsInUse = true;

@@ -44,7 +44,7 @@ internal sealed class LogActors : IDisposable
     /// <summary>Wakes the actors.</summary>
     public NodeWakes Wakes { get; }
 
-    /// <summary>Wakes the core, or runs its turn if the load is light. Hold no lock that a turn needs.</summary>
+    /// <summary>Wakes the core, or runs its turn if the load is light. The caller must hold no lock.</summary>
     public Action TakeInput { get; }
 
     /// <summary>Wakes the core, for example because a packet has arrived.</summary>
