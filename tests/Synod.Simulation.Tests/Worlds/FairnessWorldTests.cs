@@ -13,4 +13,8 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [Fact]
     public void A_transaction_that_waits_for_seconds_behind_another_of_its_node_ends_in_time() =>
         Assert.Empty(new FairnessWorld(661575688526).Run());
+
+    [Fact]
+    public void Later_updates_of_a_process_do_not_take_the_turns_of_its_stalled_one() =>
+        Assert.Empty(new FairnessWorld(299607950481).Run());
 }

@@ -16,10 +16,11 @@ internal sealed class RegisterUpdates(ValueCalls calls)
     private static readonly TimeSpan StalledAfter = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>All batches use it. Otherwise each would wait behind the place of one that has given up.</summary>
-    private readonly ulong _contender = calls.Host.NextRandom();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Queue<PendingUpdate>> _waiting = new(StringComparer.Ordinal);
+
+    /// <summary>New batches use it. Otherwise each would wait behind the place of one that has given up.</summary>
+    private ulong _contender = calls.Host.NextRandom();
 
     /// <summary>Returns the new value without a version, or throws the exception of the function.</summary>
     public async Task<ValueAnswer> UpdateAsync(
@@ -58,7 +59,7 @@ internal sealed class RegisterUpdates(ValueCalls calls)
     private async Task ServeAsync(string key)
     {
         var bytes = Encoding.UTF8.GetBytes(key);
-        var batch = new UpdateBatch(calls, bytes, _contender, isShared: true);
+        var batch = new UpdateBatch(calls, bytes, Volatile.Read(ref _contender), isShared: true);
         var patience = StalledAfter;
         while (TryFill(key, batch))
         {
@@ -71,7 +72,11 @@ internal sealed class RegisterUpdates(ValueCalls calls)
             {
                 // Otherwise a write to a frozen voter would stop all later updates until its time limit.
                 _ = batch.FinishAsync(step);
-                batch = new UpdateBatch(calls, bytes, _contender, isShared: true);
+
+                // The stalled batch keeps its place. If later ones shared it, they could take each of its turns.
+                var contender = calls.Host.NextRandom();
+                Volatile.Write(ref _contender, contender);
+                batch = new UpdateBatch(calls, bytes, contender, isShared: true);
             }
         }
     }
