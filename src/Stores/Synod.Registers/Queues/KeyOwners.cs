@@ -13,6 +13,9 @@ internal readonly record struct Standing(byte Unreached, TimeSpan RoundTrip)
     /// <summary>A round trip must exceed another one by this part before the difference counts.</summary>
     private const double Tolerance = 0.5;
 
+    /// <summary>After its start, a voter would block the transactions of its keys until it knows the time.</summary>
+    public static Standing Unready => new(byte.MaxValue, TimeSpan.Zero);
+
     public bool IsWorseThan(Standing other) =>
         Unreached == other.Unreached ? RoundTrip > other.RoundTrip * (1 + Tolerance) : Unreached > other.Unreached;
 
@@ -41,7 +44,7 @@ internal sealed class KeyOwners(RegisterContext context)
 
     public NodeId Of(ulong hash)
     {
-        var best = new Standing(byte.MaxValue, TimeSpan.Zero);
+        var best = Standing.Unready;
         for (var place = 0; place < _standings.Length; place++)
         {
             if (IsCandidate(place))
@@ -99,7 +102,7 @@ internal sealed class KeyOwners(RegisterContext context)
         }
 
         _checkAt = context.Now + CheckEvery;
-        var measured = Measure();
+        var measured = context.Expiries.AwaitsTimeOfDay(context.Now) ? Standing.Unready : Measure();
         if (measured.IsWorseThan(_standings[_ownPlace]) || _standings[_ownPlace].IsWorseThan(measured))
         {
             _standings[_ownPlace] = measured;
