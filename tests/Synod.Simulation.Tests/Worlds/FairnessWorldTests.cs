@@ -17,4 +17,8 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [Fact]
     public void Later_updates_of_a_process_do_not_take_the_turns_of_its_stalled_one() =>
         Assert.Empty(new FairnessWorld(299607950481).Run());
+
+    [Fact]
+    public void Plain_commands_of_distant_members_end_the_transaction_of_a_frozen_one() =>
+        Assert.Empty(new FairnessWorld(7000868).Run());
 }

@@ -41,17 +41,13 @@ internal sealed class BlockedKey(ReadOnlyMemory<byte> key, ulong hash) : IKeyEnt
     /// <summary>One of the requests that have waited longest, or null.</summary>
     public RegisterRequest? First => _others is [var first, ..] ? first : _locks.First?.Value;
 
-    /// <summary>Returns whether the obstacle has changed.</summary>
-    public bool SetObstacle(Instant now, Intent? obstacle)
+    public void SetObstacle(Instant since, Intent? obstacle)
     {
-        if (obstacle?.Transaction == Obstacle?.Transaction)
+        if (obstacle?.Transaction != Obstacle?.Transaction)
         {
-            return false;
+            Obstacle = obstacle;
+            Since = since;
         }
-
-        Obstacle = obstacle;
-        Since = now;
-        return true;
     }
 
     public void Add(RegisterRequest request)

@@ -53,10 +53,12 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
             _keys.Add(blocked);
         }
 
+        // The key leaves the table while its requests are repeated, so they carry the time for which it has waited.
+        blocked.SetObstacle(request.AwaitedTransaction == obstacle?.Transaction ? request.AwaitsSince : now, obstacle);
         request.AwaitedTransaction = obstacle?.Transaction;
+        request.AwaitsSince = blocked.Since;
         blocked.Underway = blocked.Underway == request ? null : blocked.Underway;
         blocked.Add(request);
-        blocked.SetObstacle(now, obstacle);
         blocked.RepeatAt = Instant.Min(blocked.RepeatAt, now + exchange.Options.ForwardPatience);
         Next = Instant.Min(Next, now + CheckEvery);
         RecoverIfAbandoned(blocked);

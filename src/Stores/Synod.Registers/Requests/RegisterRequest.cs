@@ -33,6 +33,9 @@ internal abstract class RegisterRequest
     /// <summary>The last transaction for which the request has waited, or null.</summary>
     internal Ballot? AwaitedTransaction { get; set; }
 
+    /// <summary>When this node has first found that transaction.</summary>
+    internal Instant AwaitsSince { get; set; }
+
     /// <summary>Called when the request ends without a result.</summary>
     public abstract void Fail(RegisterFailure failure);
 }
