@@ -19,8 +19,12 @@ internal sealed class StateReads(
     /// <summary>The bytes of the payloads.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Whether a read has waited for a transaction.</summary>
+    public bool HaveWaited { get; private set; }
+
     public void Take(StepRead read)
     {
+        HaveWaited |= read.AwaitedTransaction is not null;
         var bytes = read.State.Payload?.Length ?? 0;
         (_awaited, States[read.Index], Bytes) = (_awaited - 1, read.State, Bytes + bytes);
         var refusal = client.Hold(bytes);
@@ -122,8 +126,9 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             }
             client.End([], hasCommitted: true);
         }
-        else if (++_passes == PassesMax || (_before is not null && client.HasUsed(PassesShare)))
+        else if (++_passes == PassesMax || _reads.HaveWaited || (_before is not null && client.HasUsed(PassesShare)))
         {
+            // A read has no place in the queue, so each further pass could wait for another transaction.
             Exchange.Begin(client);
         }
         else
