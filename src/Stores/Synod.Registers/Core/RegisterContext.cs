@@ -112,8 +112,9 @@ internal sealed record RegisterContext(
             ReadRequest read => [read.Key],
             _ => ((TransactionRequest)request).Keys,
         };
-        var hasQuorum = Now - QuorumSeenAt < Options.TimeoutOf(request) / 2
-            || keys.Any(key => PeerChanges.Contains(Now, KeyHash.Of(key.Span)));
+        var recent = Options.TimeoutOf(request) / 2;
+        var hasQuorum = Now - QuorumSeenAt < recent
+            || keys.Any(key => PeerChanges.WasAddedWithin(recent, Now, KeyHash.Of(key.Span)));
         return hasQuorum ? RegisterFailure.TooManyRequests : RegisterFailure.NoQuorum;
     }
 

@@ -10,10 +10,12 @@ internal sealed class RecentKeys(TimeSpan keptFor)
 {
     private const int EntriesMax = 1024;
 
-    private readonly (ulong Hash, Instant Until)[] _entries = new (ulong, Instant)[EntriesMax];
+    private readonly (ulong Hash, Instant AddedAt)[] _entries = new (ulong, Instant)[EntriesMax];
 
-    public void Add(Instant now, ulong hash) => _entries[hash % EntriesMax] = (hash, now + keptFor);
+    public void Add(Instant now, ulong hash) => _entries[hash % EntriesMax] = (hash, now);
 
-    public bool Contains(Instant now, ulong hash) =>
-        _entries[hash % EntriesMax] is var entry && entry.Hash == hash && now < entry.Until;
+    public bool Contains(Instant now, ulong hash) => WasAddedWithin(keptFor, now, hash);
+
+    public bool WasAddedWithin(TimeSpan time, Instant now, ulong hash) =>
+        _entries[hash % EntriesMax] is var entry && entry.Hash == hash && now - entry.AddedAt < time;
 }
