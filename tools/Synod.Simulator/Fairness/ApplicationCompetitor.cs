@@ -30,7 +30,8 @@ internal sealed class ApplicationCompetitor : Competitor
 
     private static Answer AnswerOf(ValueAnswer answer) => answer.Status == ValueStatus.Done ? default : new Answer(
         $"{answer.Status} {answer.Failure}",
-        answer.Status == ValueStatus.Conflict || answer.Failure == RegisterFailure.TooManyRequests);
+        IsBusy: answer.Status == ValueStatus.Conflict || answer.Failure == RegisterFailure.TooManyRequests,
+        IsUnknown: answer.Failure == RegisterFailure.Unknown);
 
     private Task UpdateAsync() => TimeAsync("an update", async () => AnswerOf(
         await _host.Updates.UpdateAsync(World.Key, _ => BitConverter.GetBytes(Chance.Next()), null, default)));
