@@ -154,6 +154,7 @@ internal sealed class ExecQueues(IRegisterNode node, TimeProvider time, TimeSpan
             running.WhenEnded = () => Answer(queue, next, running);
         }
 
+        running.Waited = time.GetElapsedTime(next[0].Since);
         running.WhenFree = () => RunNext(queue);
         node.Submit(running);
     }

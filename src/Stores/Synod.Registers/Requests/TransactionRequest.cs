@@ -41,6 +41,9 @@ internal abstract class TransactionRequest : RegisterRequest
     /// <summary>Whether it has committed, and its writes still hold registers. It is set before the answer.</summary>
     internal bool IsApplying { get; set; }
 
+    /// <summary>How long its caller has queued it. That time counts for its place among the waiting requests.</summary>
+    internal TimeSpan Waited { get; set; }
+
     /// <summary>Called on the thread of the answer when <see cref="IsApplying"/> has become false again.</summary>
     internal virtual void Applied()
     {

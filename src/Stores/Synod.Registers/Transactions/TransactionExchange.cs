@@ -95,6 +95,7 @@ internal sealed class TransactionExchange
 
     public void Add(TransactionRequest request)
     {
+        request.Arrival = Now + -request.Waited;
         var timeouts = Math.Min(
             TimeoutsMax, 1 + (request.Keys.Count / KeysPerTimeout) + (request.KeyBytes / KeyBytesPerTimeout));
         var timeout = timeouts == 1 ? Options.TimeoutOf(request) : Options.RequestTimeout * timeouts;
