@@ -7,6 +7,7 @@ using Synod.Registers.Expiry;
 using Synod.Registers.Membership;
 using Synod.Registers.Messages;
 using Synod.Registers.Requests;
+using Synod.Registers.Transactions;
 
 namespace Synod.Registers.Reads;
 
@@ -93,7 +94,9 @@ internal sealed class ReadExchange
             return false;
         }
 
-        switch (read.Reader.Step(report with { AcceptedValue = report.AcceptedBallot.IsNone ? null : default(Value) }))
+        var progress = read.Reader.Step(
+            report with { AcceptedValue = report.AcceptedBallot.IsNone ? null : default(Value) });
+        switch (IsFixedByOwnLock(read) ? ReadProgress.Known : progress)
         {
             case ReadProgress.Known:
                 _context.Peers.Prefer(read.Reader.Answers);
@@ -268,6 +271,15 @@ internal sealed class ReadExchange
         value = holder.AcceptedValue;
         return holder.AcceptedBallot == ballot;
     }
+
+    /// <summary>
+    /// The reader's lock was chosen before the read began, so the highest value of a quorum descends from it. If that
+    /// value still has the intent, its content is the chosen one. Only a time to live can change under an intent.
+    /// </summary>
+    private bool IsFixedByOwnLock(ReadAttempt read) =>
+        read.Request is StepRead { Holder: { } holder } && read.Reader.HasQuorum
+        && TryFindValue(read, read.Reader.ValueBallot, out var highest)
+        && RegisterContent.TransactionsOf(highest).Intent?.Transaction == holder && StampOf(highest) == 0;
 
     /// <summary>Continues with a proved ballot. Returns false if the read lacks the value or its age.</summary>
     private bool TryEnd(ReadAttempt read, Ballot ballot)

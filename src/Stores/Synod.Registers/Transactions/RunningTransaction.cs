@@ -160,7 +160,7 @@ internal sealed class RunningTransaction : StepOwner
             Decide(commits: !_isDeclined);
             return true;
         }
-        _reads ??= new StateReads(Exchange, this, _client, holdsRegisters: true);
+        _reads ??= new StateReads(Exchange, this, _client, holder: Id);
         if (!_reads.Continue())
         {
             return false;

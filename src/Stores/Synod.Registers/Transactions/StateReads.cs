@@ -1,3 +1,4 @@
+using Synod.Paxos;
 using Synod.Registers.Contents;
 using Synod.Registers.Reads;
 using Synod.Registers.Requests;
@@ -6,7 +7,7 @@ namespace Synod.Registers.Transactions;
 
 /// <summary>Reads all registers of a <see cref="ComputeRequest"/> once.</summary>
 internal sealed class StateReads(
-    TransactionExchange exchange, StepOwner owner, ClientTransaction client, bool holdsRegisters)
+    TransactionExchange exchange, StepOwner owner, ClientTransaction client, Ballot? holder)
 {
     private int _sent;
     private int _awaited;
@@ -47,7 +48,7 @@ internal sealed class StateReads(
         while (Failure is null && _sent < States.Length && _awaited < TransactionExchange.ReadsInFlightMax
             && owner.Window.HasRoom)
         {
-            var read = new StepRead(exchange, owner, request.Keys[_sent], request.ReadsTimeToLive, holdsRegisters)
+            var read = new StepRead(exchange, owner, request.Keys[_sent], request.ReadsTimeToLive, holder)
             {
                 Index = _sent,
             };
@@ -94,7 +95,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
         }
         else if (((SnapshotRequest)ended).States is { } states)
         {
-            _reads = new StateReads(Exchange, this, client, holdsRegisters: false);
+            _reads = new StateReads(Exchange, this, client, holder: null);
             _reads.TakeAll(states);
             _isCompared = true;
         }
@@ -102,7 +103,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
 
     public override void Continue()
     {
-        _reads ??= new StateReads(Exchange, this, client, holdsRegisters: false);
+        _reads ??= new StateReads(Exchange, this, client, holder: null);
         if (!_reads.Continue())
         {
             return;

@@ -1,3 +1,4 @@
+using Synod.Paxos;
 using Synod.Paxos.Transactions;
 using Synod.Registers.Requests;
 
@@ -75,7 +76,7 @@ internal sealed class StepRequest(
 
 /// <summary>Reads one register for a transaction.</summary>
 internal sealed class StepRead(
-    TransactionExchange exchange, StepOwner owner, ReadOnlyMemory<byte> key, bool readsTimeToLive, bool holdsRegister)
+    TransactionExchange exchange, StepOwner owner, ReadOnlyMemory<byte> key, bool readsTimeToLive, Ballot? holder)
     : ReadRequest(key)
 {
     /// <summary>The index of the key in the request.</summary>
@@ -92,7 +93,10 @@ internal sealed class StepRead(
 
     internal override bool IsOfTransaction => true;
 
-    internal override bool WaitsForIntents => !holdsRegister;
+    /// <summary>The reader's own transaction, if it has locked the register.</summary>
+    public Ballot? Holder => holder;
+
+    internal override bool WaitsForIntents => holder is null;
 
     public override void Done(in RegisterView state)
     {
