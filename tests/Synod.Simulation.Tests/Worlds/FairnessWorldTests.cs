@@ -21,4 +21,12 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [Fact]
     public void Plain_commands_of_distant_members_end_the_transaction_of_a_frozen_one() =>
         Assert.Empty(new FairnessWorld(7000868).Run());
+
+    [Theory]
+    [InlineData(7000826)]
+    [InlineData(8000859)]
+    [InlineData(8004350)]
+    [InlineData(8005346)]
+    public void Requests_of_several_steps_end_in_time_on_slow_links(ulong seed) =>
+        Assert.Empty(new FairnessWorld(seed).Run());
 }
