@@ -117,6 +117,22 @@ public sealed class BlockedRequestTests
         Assert.Equal((null, null, 1), (read.Failure, read.Text, _cluster[1].Counters.Recoveries));
     }
 
+    [Theory]
+    [InlineData("b", true)]
+    [InlineData("a", false)]
+    public void A_read_of_several_keys_locks_them_if_it_has_waited(string key, bool waits)
+    {
+        var read = new TestComputation(isReadOnly: true, key, "c");
+        _cluster[1].Submit(read);
+        _cluster.Pass(30);
+        Assert.Equal(waits, !read.HasEnded);
+
+        _cluster.Kill(3);
+        _cluster.Run(() => read.HasEnded);
+
+        Assert.Equal(waits, read.HasLocked);
+    }
+
     private TestRead BeginRead()
     {
         var read = new TestRead("b");

@@ -112,6 +112,29 @@ public sealed class KeyQueueTests
         Assert.Equal([null, RegisterFailure.TooManyRequests], all.Select(static each => each.Failure).Distinct());
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_transaction_that_its_caller_has_queued_goes_before_younger_ones(int node)
+    {
+        var cluster = new TestCluster();
+        List<TestChange> rivals = [.. Enumerable.Range(1, 3).Select(at => cluster.Begin(at, "a", "set "))];
+        cluster.Run(() => rivals.TrueForAll(static each => each.HasEnded)); // Only a contended key has a queue.
+        var holder = new TestComputation(isReadOnly: false, "a") { IsBusy = true };
+        var younger = new TestChanges("append younger", "a", "b");
+        var older = new TestChanges("append older,", "a", "b") { Waited = TimeSpan.FromMilliseconds(500) };
+        foreach (var (at, request) in new (int, RegisterRequest)[] { (1, holder), (2, younger), (node, older) })
+        {
+            cluster[at].Submit(request);
+            cluster.Pass(120);
+        }
+
+        holder.IsBusy = false;
+        cluster.Run(() => younger.HasEnded && older.HasEnded);
+
+        Assert.Equal("older,younger", cluster.Read(1, "a"));
+    }
+
     /// <summary>The last release refuses a packet with a kind of message that it does not know.</summary>
     private bool SendsNewMessages(TestCluster cluster)
     {
