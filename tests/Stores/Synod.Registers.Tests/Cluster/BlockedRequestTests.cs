@@ -133,6 +133,24 @@ public sealed class BlockedRequestTests
         Assert.Equal(waits, read.HasLocked);
     }
 
+    /// <summary>A new request can be the first to return to its key while the older ones are repeated.</summary>
+    [Theory]
+    [InlineData(false, 100)]
+    [InlineData(true, 60)]
+    public void New_requests_do_not_restart_the_wait_for_a_frozen_coordinator(bool changes, int millisecondsBetween)
+    {
+        _cluster.Network.PlaceAt(20, 0, 0);
+        _cluster.Network.Isolate(Coordinator, silently: true);
+
+        for (var passed = 0; passed < 1000; passed += millisecondsBetween)
+        {
+            _cluster[1].Submit(changes ? new TestChange("b", "set x") : new TestRead("b"));
+            _cluster.Pass(millisecondsBetween);
+        }
+
+        Assert.NotEqual(0, _cluster[1].Counters.Recoveries);
+    }
+
     private TestRead BeginRead()
     {
         var read = new TestRead("b");
