@@ -43,11 +43,14 @@ internal sealed class BlockedKey(ReadOnlyMemory<byte> key, ulong hash) : IKeyEnt
 
     public void SetObstacle(Instant since, Intent? obstacle)
     {
-        if (obstacle?.Transaction != Obstacle?.Transaction)
+        if (obstacle?.Transaction == Obstacle?.Transaction)
         {
-            Obstacle = obstacle;
-            Since = since;
+            Since = Instant.Min(Since, since);
+            return;
         }
+
+        Obstacle = obstacle;
+        Since = since;
     }
 
     public void Add(RegisterRequest request)

@@ -73,6 +73,12 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     /// <summary>It also does so after this part of its time, because locks need the rest on a long link.</summary>
     private const double PassesShare = 0.2;
 
+    /// <summary>
+    /// With so few keys, it also does so after a wait for a transaction. A read has no place in the queue, so each pass
+    /// could wait again. Locks on many keys cost more than that.
+    /// </summary>
+    private const int FewKeysMax = 16;
+
     private readonly long _risesBefore = exchange.Rises;
     private WatchedState[]? _before;
     private StateReads? _reads;
@@ -127,9 +133,9 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             }
             client.End([], hasCommitted: true);
         }
-        else if (++_passes == PassesMax || _reads.HaveWaited || (_before is not null && client.HasUsed(PassesShare)))
+        else if (++_passes == PassesMax || (_before is not null && client.HasUsed(PassesShare))
+            || (_reads.HaveWaited && states.Length <= FewKeysMax))
         {
-            // A read has no place in the queue, so each further pass could wait for another transaction.
             Exchange.Begin(client);
         }
         else
