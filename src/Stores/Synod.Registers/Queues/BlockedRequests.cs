@@ -130,6 +130,7 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
         while (_woken.TryDequeue(out var blocked))
         {
             blocked.IsWoken = false;
+            RefuseLate(context, blocked);
             blocked.RepeatAt = context.Now + exchange.Options.ForwardPatience;
             blocked.TakeNext(withLock: !IsAboutToBeFree(blocked)).ForEach(exchange.Repeat);
         }
@@ -161,10 +162,7 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
     {
         foreach (var blocked in _keys)
         {
-            var owner = context.Owners.Of(blocked.Hash);
-            var timeOfRequest = context.Owners.TimeOfRequest(owner, owner);
-            blocked.Take(request => request.Deadline <= context.Now + TimeToEnd(request, timeOfRequest))
-                .ForEach(Refuse);
+            RefuseLate(context, blocked);
             RecoverIfAbandoned(blocked);
             if (blocked.First is null && blocked.Underway is null)
             {
@@ -192,6 +190,13 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
         }
 
         Next = HasKeys ? context.Now + CheckEvery : Instant.Never;
+    }
+
+    private void RefuseLate(RegisterContext context, BlockedKey blocked)
+    {
+        var owner = context.Owners.Of(blocked.Hash);
+        var timeOfRequest = context.Owners.TimeOfRequest(owner, owner);
+        blocked.Take(request => request.Deadline <= context.Now + TimeToEnd(request, timeOfRequest)).ForEach(Refuse);
     }
 
     /// <summary>
