@@ -125,7 +125,9 @@ internal sealed class KeyOwners(RegisterContext context)
         var voters = context.Configuration.Voters;
         var quorum = MemberSet.Empty.With(_ownPlace);
         var roundTrip = TimeSpan.Zero;
-        foreach (var peer in voters.Where(context.Peers.IsUp).OrderBy(peer => context.DelayOf(peer).RoundTrip))
+        var nearest = voters.Where(context.Peers.IsUp)
+            .OrderByDescending(context.Peers.Answers).ThenBy(peer => context.DelayOf(peer).RoundTrip);
+        foreach (var peer in nearest)
         {
             if (!context.Configuration.Quorums.IsPhase2Quorum(quorum))
             {
