@@ -27,6 +27,9 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [InlineData(8000859)]
     [InlineData(8004350)]
     [InlineData(8005346)]
+    [InlineData(20000252)]
+    [InlineData(20002109)]
+    [InlineData(20005760)]
     public void Requests_of_several_steps_end_in_time_on_slow_links(ulong seed) =>
         Assert.Empty(new FairnessWorld(seed).Run());
 }

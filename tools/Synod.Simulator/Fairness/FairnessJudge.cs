@@ -58,7 +58,8 @@ internal sealed class FairnessJudge(RegisterWorld world, TimeSpan longest, bool 
         var answer = await call();
         _open.Remove(request);
 
-        var took = world.Scheduler.Now - request.Began;
+        // A time limit ends by the clock of the member, which drifts.
+        var took = process.Clock.Read(world.Scheduler.Now) - process.Clock.Read(request.Began);
         if (answer.Error is not null && !IsOutOfTime(answer, took))
         {
             world.Verdicts.Add("fairness", $"{request} fails after {Describe(took)}: {answer.Error}");
