@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <link.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +16,37 @@ char __libc_single_threaded;
 unsigned __cpu_model[4];
 int __cpu_indicator_init(void) { return 0; }
 
-/* The destructors of a thread's variables do not run. */
-int __cxa_thread_atexit_impl(void (*destroy)(void *), void *object, void *library) { return 0; }
+/* Destructors of a thread's variables tell the runtime of its end. Otherwise it would read their freed memory. */
+struct destructor {
+    void (*destroy)(void *);
+    void *object;
+    struct destructor *earlier;
+};
+
+static pthread_key_t destructors;
+
+static void run_destructors(void *last) {
+    for (struct destructor *each = last, *earlier; each; each = earlier) {
+        each->destroy(each->object);
+        earlier = each->earlier;
+        free(each);
+    }
+}
+
+__attribute__((constructor)) static void create_destructors(void) {
+    if (pthread_key_create(&destructors, run_destructors) != 0) {
+        abort();
+    }
+}
+
+int __cxa_thread_atexit_impl(void (*destroy)(void *), void *object, void *library) {
+    struct destructor *added = malloc(sizeof *added);
+    if (!added) {
+        return -1;
+    }
+    *added = (struct destructor){destroy, object, pthread_getspecific(destructors)};
+    return pthread_setspecific(destructors, added);
+}
 
 /* OpenSSL has no asynchronous jobs if the first of these fails. */
 int getcontext(void *context) { return -1; }
