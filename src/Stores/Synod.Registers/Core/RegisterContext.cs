@@ -31,6 +31,9 @@ internal sealed record RegisterContext(
     BallotSource Ballots, ExpiryClock Expiries, RequestInbox Inbox, IPeers Links, PacketOutbox Outbox, SplitMix64 Draws,
     RegisterCounters Counters, WatchedKeys Watches, TransactionExchange Transactions)
 {
+    /// <summary>A request lacks a quorum if the node has seen none for this part of its time.</summary>
+    private const double QuorumShare = 0.9;
+
     private static readonly TimeSpan RoundTripHolds = TimeSpan.FromMilliseconds(10);
 
     private (TimeSpan Time, Instant Until) _nearest;
@@ -112,7 +115,7 @@ internal sealed record RegisterContext(
             ReadRequest read => [read.Key],
             _ => ((TransactionRequest)request).Keys,
         };
-        var recent = Options.TimeoutOf(request) / 2;
+        var recent = Options.TimeoutOf(request) * QuorumShare;
         var hasQuorum = Now - QuorumSeenAt < recent
             || keys.Any(key => PeerChanges.WasAddedWithin(recent, Now, KeyHash.Of(key.Span)));
         return hasQuorum ? RegisterFailure.TooManyRequests : RegisterFailure.NoQuorum;
@@ -121,13 +124,14 @@ internal sealed record RegisterContext(
     /// <summary>The delay of the data lane to a voter; none for this node.</summary>
     public LinkDelay DelayOf(NodeId voter) => voter == Self ? default : Links.DelayOf(voter, PeerLane.Data);
 
-    /// <summary>The round trip to the nearest connected voter. Under load many reads ask, so it is cached.</summary>
+    /// <summary>The round trip to the nearest voter that answers. Under load many reads ask, so it is cached.</summary>
     public TimeSpan NearestRoundTrip()
     {
         if (Now >= _nearest.Until)
         {
-            var delays = Configuration.Voters.Where(Peers.IsUp).Select(peer => Links.DelayOf(peer, PeerLane.Data));
-            _nearest = (delays.Select(static delay => delay.RoundTrip).DefaultIfEmpty().Min(), Now + RoundTripHolds);
+            var times = Configuration.Voters.Where(Peers.IsUp)
+                .Select(peer => (IsSilent: !Peers.Answers(peer), DelayOf(peer).RoundTrip));
+            _nearest = (times.DefaultIfEmpty().Min().RoundTrip, Now + RoundTripHolds);
         }
         return _nearest.Time;
     }

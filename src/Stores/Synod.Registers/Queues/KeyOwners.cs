@@ -77,8 +77,13 @@ internal sealed class KeyOwners(RegisterContext context)
         && _standings[_ownPlace].IsWorseThan(_standings[context.Configuration.PlaceOf(voter)]);
 
     /// <summary>The round trip between this node and another, and that of the owner to its quorum.</summary>
-    public TimeSpan TimeOfRequest(NodeId other, NodeId owner) =>
-        context.DelayOf(other).RoundTrip + _standings[context.Configuration.PlaceOf(owner)].RoundTrip;
+    public TimeSpan TimeOfRequest(NodeId other, NodeId owner)
+    {
+        // A standing still counts with a frozen peer, until its link is down.
+        var round = _standings[context.Configuration.PlaceOf(owner)].RoundTrip;
+        var least = owner == context.Self ? context.NearestRoundTrip() : TimeSpan.Zero;
+        return context.DelayOf(other).RoundTrip + (round > least ? round : least);
+    }
 
     /// <summary>A link has come or gone. Its peer can have restarted, and then knows no standing.</summary>
     public void SetLink(NodeId peer)
@@ -125,9 +130,7 @@ internal sealed class KeyOwners(RegisterContext context)
         var voters = context.Configuration.Voters;
         var quorum = MemberSet.Empty.With(_ownPlace);
         var roundTrip = TimeSpan.Zero;
-        var nearest = voters.Where(context.Peers.IsUp)
-            .OrderByDescending(context.Peers.Answers).ThenBy(peer => context.DelayOf(peer).RoundTrip);
-        foreach (var peer in nearest)
+        foreach (var peer in voters.Where(context.Peers.IsUp).OrderBy(peer => context.DelayOf(peer).RoundTrip))
         {
             if (!context.Configuration.Quorums.IsPhase2Quorum(quorum))
             {
