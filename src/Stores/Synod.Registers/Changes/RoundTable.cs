@@ -80,6 +80,8 @@ internal sealed class RoundTable(RegisterContext context, KeyTurns turns)
         {
             if (key.Awaited == peer)
             {
+                // The other nodes take their changes back too, so the next round needs a turn from the new owner.
+                context.Collisions.Add(context.Now, key.Hash);
                 Queue(key);
             }
         }
