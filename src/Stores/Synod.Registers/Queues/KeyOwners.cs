@@ -79,10 +79,10 @@ internal sealed class KeyOwners(RegisterContext context)
     /// <summary>The round trip between this node and another, and that of the owner to its quorum.</summary>
     public TimeSpan TimeOfRequest(NodeId other, NodeId owner)
     {
-        // A standing still counts with a frozen peer, until its link is down.
+        // A standing can count with a frozen peer. The owner's quorum then needs a farther one.
+        var way = context.DelayOf(other).RoundTrip;
         var round = _standings[context.Configuration.PlaceOf(owner)].RoundTrip;
-        var least = owner == context.Self ? context.NearestRoundTrip() : TimeSpan.Zero;
-        return context.DelayOf(other).RoundTrip + (round > least ? round : least);
+        return way + (round > way ? round : way);
     }
 
     /// <summary>A link has come or gone. Its peer can have restarted, and then knows no standing.</summary>
