@@ -30,6 +30,11 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [InlineData(20000252)]
     [InlineData(20002109)]
     [InlineData(20005760)]
+    [InlineData(21006306)]
+    [InlineData(21008624)]
+    [InlineData(22000382)]
+    [InlineData(23004681)]
+    [InlineData(23005229)]
     public void Requests_of_several_steps_end_in_time_on_slow_links(ulong seed) =>
         Assert.Empty(new FairnessWorld(seed).Run());
 }

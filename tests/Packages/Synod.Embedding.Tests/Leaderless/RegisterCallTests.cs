@@ -137,6 +137,19 @@ public sealed class RegisterCallTests
         Assert.Equal(RegisterFailure.Unknown, answer.Failure);
     });
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(4000, (int)RegisterFailure.TooManyRequests)]
+    public void A_busy_key_is_tried_again_only_after_an_early_refusal(int refusalMs, int? failure) =>
+        _host.Run(async () =>
+        {
+            var requests = 0;
+            _host.Latency = TimeSpan.FromMilliseconds(refusalMs);
+            _host.Failure = () => ++requests == 1 ? RegisterFailure.TooManyRequests : null;
+
+            Assert.Equal((RegisterFailure?)failure, (await PutAsync("a"u8)).Failure);
+        });
+
     private static ReadOnlyMemory<byte> AddOne(ReadOnlyMemory<byte>? value) =>
         new[] { (byte)((value?.Span[0] ?? 0) + 1) };
 

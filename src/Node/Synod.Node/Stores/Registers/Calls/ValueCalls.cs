@@ -54,8 +54,16 @@ internal sealed class ValueCalls(ICallHost host)
             var sent = host.Time.GetTimestamp();
             var answer = await AttemptAsync(key, change, patience, cancellation);
             wasUnknown |= answer.Failure == RegisterFailure.Unknown;
-            var mayRepeat = answer.Failure is RegisterFailure.NotServing or RegisterFailure.NoQuorum
-                or RegisterFailure.TooManyRequests || (answer.Failure == RegisterFailure.Unknown && isRepeatable);
+            var mayRepeat = answer.Failure switch
+            {
+                RegisterFailure.NotServing or RegisterFailure.NoQuorum => true,
+                RegisterFailure.Unknown => isRepeatable,
+
+                // A late refusal comes from the queue of the key, where a change would wait as long again.
+                RegisterFailure.TooManyRequests =>
+                    isRepeatable || host.Time.GetElapsedTime(sent) < host.RequestTimeout / 2,
+                _ => false,
+            };
             if (!mayRepeat || _isClosed || host.Time.GetElapsedTime(began) + RetryAfter >= host.RequestTimeout)
             {
                 // A repetition that fails says nothing about an earlier attempt.
