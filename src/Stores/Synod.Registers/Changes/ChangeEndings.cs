@@ -106,6 +106,23 @@ internal sealed class ChangeEndings(RegisterContext context, ChangeApplication a
         return isInRound;
     }
 
+    /// <summary>
+    /// Refuses the unsent changes of clients that have waited for so long that the owner's answer would be too late.
+    /// Otherwise their outcome would be unknown.
+    /// </summary>
+    public void RefuseLate(KeyProposer key, TimeSpan timeOfRequest)
+    {
+        for (var place = key.Pending.Length - 1; place >= 0; place--)
+        {
+            if (key.Pending[place] is { Request: ChangeRequest { IsOfClient: true }, MayHaveHappened: false } change
+                && change.Deadline < context.Now + timeOfRequest && change.Arrival + timeOfRequest < context.Now)
+            {
+                key.RemoveAt(place);
+                GiveUp(change, context.TimeoutOf(change.Request));
+            }
+        }
+    }
+
     /// <summary>Ends a pending change without a result.</summary>
     /// <param name="change">The pending change.</param>
     /// <param name="failure">The reason for the client if the change was certainly not applied.</param>

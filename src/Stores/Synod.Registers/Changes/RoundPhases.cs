@@ -55,13 +55,20 @@ internal sealed class RoundPhases(
         if (turns.TryGrant(key, state.Promised))
         {
             table.Wait(key, context.Silence.CheckEvery);
+            return;
         }
-        else if (key.Pending.Length == 0)
+
+        var owner = forwarding.OwnerOf(key, state);
+        if (owner != context.Self)
+        {
+            endings.RefuseLate(key, context.Owners.TimeOfRequest(owner, owner));
+        }
+
+        if (key.Pending.Length == 0)
         {
             table.Release(key);
         }
-        else if (forwarding.OwnerOf(key, state) is var owner && owner != context.Self
-            && (forwarding.TryForward(key, state, owner) || turns.TryAsk(key, owner)))
+        else if (owner != context.Self && (forwarding.TryForward(key, state, owner) || turns.TryAsk(key, owner)))
         {
             table.Wait(key, context.Silence.CheckEvery);
         }
