@@ -61,7 +61,7 @@ internal sealed class RoundPhases(
         var owner = forwarding.OwnerOf(key, state);
         if (owner != context.Self)
         {
-            endings.RefuseLate(key, context.Owners.TimeOfRequest(owner, owner));
+            endings.RefuseLate(key, context.Owners.TimeOfRequest(owner));
         }
 
         if (key.Pending.Length == 0)

@@ -48,7 +48,7 @@ internal sealed class RegisterActor
     {
         _context = context;
         var places = new WaitingPlaces(
-            context.Options.ForwardPatience, node => context.Owners.TimeOfRequest(node, context.Self),
+            context.Options.ForwardPatience, context.Owners.TimeOfRequest,
             (node, since) => node != context.Self
                 && context.Silence.IsSilent(node, since, context.Options.ResendAfter));
         var application = new ChangeApplication(context, function, places);

@@ -194,8 +194,7 @@ internal sealed class BlockedRequests(TransactionExchange exchange)
 
     private void RefuseLate(RegisterContext context, BlockedKey blocked)
     {
-        var owner = context.Owners.Of(blocked.Hash);
-        var timeOfRequest = context.Owners.TimeOfRequest(owner, owner);
+        var timeOfRequest = context.Owners.TimeOfRequest(context.Owners.Of(blocked.Hash));
         blocked.Take(request => request.Deadline <= context.Now + TimeToEnd(request, timeOfRequest)).ForEach(Refuse);
     }
 

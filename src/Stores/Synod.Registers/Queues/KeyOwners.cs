@@ -74,15 +74,19 @@ internal sealed class KeyOwners(RegisterContext context)
     /// <summary>Whether this node is far from its quorum, and a voter is not.</summary>
     public bool IsBetterPlaced(NodeId voter) =>
         _standings[_ownPlace].RoundTrip > TimeSpan.Zero
-        && _standings[_ownPlace].IsWorseThan(_standings[context.Configuration.PlaceOf(voter)]);
+        && _standings[_ownPlace].IsWorseThan(StandingOf(voter));
 
-    /// <summary>The round trip between this node and another, and that of the owner to its quorum.</summary>
-    public TimeSpan TimeOfRequest(NodeId other, NodeId owner)
+    /// <summary>
+    /// How long the links delay a request between this node and another: one round trip to the owner, and one to a
+    /// quorum. Each counts as the longest that is known, because a standing can still count with a frozen peer.
+    /// </summary>
+    public TimeSpan TimeOfRequest(NodeId other)
     {
-        // A standing can count with a frozen peer. The owner's quorum then needs a farther one.
-        var way = context.DelayOf(other).RoundTrip;
-        var round = _standings[context.Configuration.PlaceOf(owner)].RoundTrip;
-        return way + (round > way ? round : way);
+        var direct = Longer(context.DelayOf(other).RoundTrip, context.NearestRoundTrip());
+        var toQuorum = Longer(StandingOf(other).RoundTrip, _standings[_ownPlace].RoundTrip);
+        return 2 * Longer(direct, toQuorum);
+
+        static TimeSpan Longer(TimeSpan one, TimeSpan another) => one > another ? one : another;
     }
 
     /// <summary>A link has come or gone. Its peer can have restarted, and then knows no standing.</summary>
@@ -121,6 +125,8 @@ internal sealed class KeyOwners(RegisterContext context)
             context.Outbox.Send(context.Peers.Connected, after: 0);
         }
     }
+
+    private Standing StandingOf(NodeId voter) => _standings[context.Configuration.PlaceOf(voter)];
 
     private bool IsCandidate(int place) =>
         context.Configuration.Voters[place] is var node && context.Peers.Answers(node) && context.Members.IsVoter(node);
