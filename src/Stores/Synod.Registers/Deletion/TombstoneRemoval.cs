@@ -47,9 +47,8 @@ internal sealed class TombstoneRemoval
         _missing.Turn();
         while (CanBegin && _context.Acceptor.Tombstones.TryTake(_context.Now, out var register))
         {
-            // The owner of the key removes the register. If that node has missed the deletion, the other nodes
-            // follow.
-            if (register.Tries == 0 && _context.Owners.Of(register.Hash) != _context.Self)
+            // One node removes the register. If that node has missed the deletion, the other nodes follow.
+            if (register.Tries == 0 && _context.Owners.CaretakerOf(register.Hash) != _context.Self)
             {
                 Postpone(register);
             }

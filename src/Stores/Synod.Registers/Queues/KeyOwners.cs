@@ -53,21 +53,11 @@ internal sealed class KeyOwners(RegisterContext context)
             }
         }
 
-        var owner = context.Self;
-        var highest = 0UL;
-        for (var place = 0; place < _standings.Length; place++)
-        {
-            var node = context.Configuration.Voters[place];
-            var weight = WeightOf(node, hash);
-            if (weight >= highest && IsCandidate(place) && !_standings[place].IsWorseThan(best))
-            {
-                owner = node;
-                highest = weight;
-            }
-        }
-
-        return owner;
+        return Choose(hash, best);
     }
+
+    /// <summary>The voter for work in the background, which needs neither a quick link nor the time of day.</summary>
+    public NodeId CaretakerOf(ulong hash) => Choose(hash, Standing.Unready);
 
     public static ulong WeightOf(NodeId node, ulong hash) => SplitMix64.Mix(hash ^ node.Number);
 
@@ -124,6 +114,24 @@ internal sealed class KeyOwners(RegisterContext context)
             MessageWriter.Standing(context.Outbox, _standings[_ownPlace]);
             context.Outbox.Send(context.Peers.Connected, after: 0);
         }
+    }
+
+    private NodeId Choose(ulong hash, Standing best)
+    {
+        var owner = context.Self;
+        var highest = 0UL;
+        for (var place = 0; place < _standings.Length; place++)
+        {
+            var node = context.Configuration.Voters[place];
+            var weight = WeightOf(node, hash);
+            if (weight >= highest && IsCandidate(place) && !_standings[place].IsWorseThan(best))
+            {
+                owner = node;
+                highest = weight;
+            }
+        }
+
+        return owner;
     }
 
     private Standing StandingOf(NodeId voter) => _standings[context.Configuration.PlaceOf(voter)];
