@@ -279,7 +279,8 @@ internal sealed class ReadExchange
     private bool IsFixedByOwnLock(ReadAttempt read) =>
         read.Request is StepRead { Holder: { } holder } && read.Reader.HasQuorum
         && TryFindValue(read, read.Reader.ValueBallot, out var highest)
-        && RegisterContent.TransactionsOf(highest).Intent?.Transaction == holder && StampOf(highest) == 0;
+        && RegisterContent.TransactionsOf(highest).Intent?.Transaction == holder
+        && !(read.Request.NeedsAge && StampOf(highest) != 0);
 
     /// <summary>Continues with a proved ballot. Returns false if the read lacks the value or its age.</summary>
     private bool TryEnd(ReadAttempt read, Ballot ballot)
