@@ -35,6 +35,8 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [InlineData(22000382)]
     [InlineData(23004681)]
     [InlineData(23005229)]
+    [InlineData(24002657)]
+    [InlineData(24008195)]
     public void Requests_of_several_steps_end_in_time_on_slow_links(ulong seed) =>
         Assert.Empty(new FairnessWorld(seed).Run());
 }

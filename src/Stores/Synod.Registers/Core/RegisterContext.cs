@@ -130,10 +130,13 @@ internal sealed record RegisterContext(
         if (Now >= _nearest.Until)
         {
             var times = Configuration.Voters.Where(Peers.IsUp)
-                .Select(peer => (IsSilent: !Peers.Answers(peer), DelayOf(peer).RoundTrip));
+                .Select(peer => (IsQuiet: IsQuiet(peer), DelayOf(peer).RoundTrip));
             _nearest = (times.DefaultIfEmpty().Min().RoundTrip, Now + RoundTripHolds);
         }
         return _nearest.Time;
+
+        // A frozen peer is marked as silent only if this node has waited for it.
+        bool IsQuiet(NodeId peer) => !Peers.Answers(peer) || Now - Peers.HeardAt(peer) > Options.ForwardPatienceMax;
     }
 
     /// <summary>The longest <see cref="LinkDelay.Progress"/> of the links to some voters.</summary>

@@ -41,6 +41,23 @@ public sealed class RestartedOwnerTests
         Assert.InRange(_cluster[3].Counters.Rounds - before, 10, long.MaxValue);
     }
 
+    [Fact]
+    public void It_removes_its_share_of_the_tombstones_that_it_has_recovered()
+    {
+        for (var i = 0; i < 12; i++)
+        {
+            _cluster.Change(1, $"gone{i}", "set x");
+            _cluster.Change(1, $"gone{i}", "delete");
+        }
+
+        _cluster.Pass(10);
+        _cluster.Kill(3);
+        _cluster.Restart(3);
+        _cluster.Pass(1000);
+
+        Assert.InRange(_cluster[3].Counters.Removed, 1, 12);
+    }
+
     private void Compete()
     {
         List<TestChanges> all = [];
