@@ -36,6 +36,7 @@ public sealed class FairnessWorldTests(ITestOutputHelper output)
     [InlineData(23004681)]
     [InlineData(23005229)]
     [InlineData(24002657)]
+    [InlineData(24003740)]
     [InlineData(24008195)]
     public void Requests_of_several_steps_end_in_time_on_slow_links(ulong seed) =>
         Assert.Empty(new FairnessWorld(seed).Run());

@@ -20,12 +20,8 @@ internal sealed class StateReads(
     /// <summary>The bytes of the payloads.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether a read has waited for a transaction.</summary>
-    public bool HaveWaited { get; private set; }
-
     public void Take(StepRead read)
     {
-        HaveWaited |= read.AwaitedTransaction is not null;
         var bytes = read.State.Payload?.Length ?? 0;
         (_awaited, States[read.Index], Bytes) = (_awaited - 1, read.State, Bytes + bytes);
         var refusal = client.Hold(bytes);
@@ -74,8 +70,8 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
     private const double PassesShare = 0.2;
 
     /// <summary>
-    /// With so few keys, it also does so after a wait for a transaction. A read has no place in the queue, so each pass
-    /// could wait again. Locks on many keys cost more than that.
+    /// With so few keys, it also does so when it has needed longer than two undisturbed passes. A read has no place in
+    /// the queue, so each further pass could wait again. Locks on many keys cost more than that.
     /// </summary>
     private const int FewKeysMax = 16;
 
@@ -134,7 +130,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             client.End([], hasCommitted: true);
         }
         else if (++_passes == PassesMax || (_before is not null && client.HasUsed(PassesShare))
-            || (_reads.HaveWaited && states.Length <= FewKeysMax))
+            || (states.Length <= FewKeysMax && IsDelayed()))
         {
             Exchange.Begin(client);
         }
@@ -145,6 +141,10 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             Continue();
         }
     }
+
+    private bool IsDelayed() => Exchange.Serving is { Context: var context }
+        && context.Now - client.Request.Arrival
+            > context.Options.ForwardPatience + (context.Owners.TimeOfRequest(context.Self) * 2);
 
     /// <summary>Whether a majority can have removed a tombstone that the passes or a watch needed.</summary>
     private bool MayBeRemoved(RegisterView[] states) => Exchange.Rises > 0 && client.Request.Keys

@@ -120,11 +120,11 @@ public sealed class BlockedRequestTests
     [Theory]
     [InlineData("b", true)]
     [InlineData("a", false)]
-    public void A_read_of_several_keys_locks_them_if_it_has_waited(string key, bool waits)
+    public void A_read_of_several_keys_locks_them_if_it_has_waited_long(string key, bool waits)
     {
         var read = new TestComputation(isReadOnly: true, key, "c");
         _cluster[1].Submit(read);
-        _cluster.Pass(30);
+        _cluster.Pass(80);
         Assert.Equal(waits, !read.HasEnded);
 
         _cluster.Kill(3);
