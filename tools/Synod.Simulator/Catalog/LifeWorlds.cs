@@ -34,7 +34,7 @@ internal static class LifeWorlds
     public static WorldKind ThreeCopies { get; } =
         new("three-copies", "Chunks on three of up to eight members", static run => RunPlaced(run, SizeOf(run.Seed)))
         {
-            Batch = new(2, 2),
+            Batch = new(4, 2),
             SoakShare = 12,
         };
 
