@@ -158,14 +158,15 @@ internal sealed class ClientTransaction(
         ? exchange.Serving?.Context.TimeoutOf(request) ?? RegisterFailure.NoQuorum
         : failureOfStep.Value);
 
-    /// <param name="failure">The reason if the transaction has certainly not committed.</param>
+    /// <param name="failure">The reason if the transaction has certainly changed nothing.</param>
     public void Fail(RegisterFailure failure)
     {
         if (TryLeave())
         {
-            exchange.Counters.Unknown += MayHaveCommitted ? 1 : 0;
-            exchange.Counters.Failed += MayHaveCommitted ? 0 : 1;
-            exchange.Inbox.Fail(request, MayHaveCommitted ? RegisterFailure.Unknown : failure);
+            var isUnknown = MayHaveCommitted && request is not ComputeRequest { IsReadOnly: true };
+            exchange.Counters.Unknown += isUnknown ? 1 : 0;
+            exchange.Counters.Failed += isUnknown ? 0 : 1;
+            exchange.Inbox.Fail(request, isUnknown ? RegisterFailure.Unknown : failure);
         }
     }
 
