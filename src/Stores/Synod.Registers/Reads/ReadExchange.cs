@@ -389,6 +389,7 @@ internal sealed class ReadExchange
     private void Forward(ReadAttempt read, NodeId owner)
     {
         read.Owner = owner;
+        read.Request.HasQueued = true;
         read.WaitsSince = _context.Now;
         _attempts.SetDue(read, _context.Now + _context.Silence.CheckEvery);
         _context.Counters.ReadsWrittenBack++;
@@ -412,6 +413,7 @@ internal sealed class ReadExchange
     private void WriteBack(ReadAttempt read)
     {
         _context.Counters.ReadsWrittenBack += read.Owner == NodeId.None ? 1 : 0;
+        read.Request.HasQueued = true;
         _rounds.Add(read.Request.Key, read.Hash, new PendingChange
         {
             Request = read.Request,

@@ -85,6 +85,9 @@ internal abstract class ReadRequest(ReadOnlyMemory<byte> key) : RegisterRequest
     /// <summary>If set, the result need only include the changes from before the start of this walk.</summary>
     internal CopyWalk? Walk { get; init; }
 
+    /// <summary>Whether the reports of a quorum were not enough, so that the read has waited for a round.</summary>
+    internal bool HasQueued { get; set; }
+
     internal bool NeedsAge => IsParked && ReadsTimeToLive;
 
     /// <summary>Whether the caller uses the content, so that the read waits for a transaction's outcome.</summary>

@@ -20,8 +20,12 @@ internal sealed class StateReads(
     /// <summary>The bytes of the payloads.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Whether a read has waited for a round or a transaction.</summary>
+    public bool HaveWaited { get; private set; }
+
     public void Take(StepRead read)
     {
+        HaveWaited |= read.HasQueued || read.AwaitedTransaction is not null;
         var bytes = read.State.Payload?.Length ?? 0;
         (_awaited, States[read.Index], Bytes) = (_awaited - 1, read.State, Bytes + bytes);
         var refusal = client.Hold(bytes);
@@ -129,8 +133,7 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             }
             client.End([], hasCommitted: true);
         }
-        else if (++_passes == PassesMax || (_before is not null && client.HasUsed(PassesShare))
-            || (states.Length <= FewKeysMax && IsDelayed()))
+        else if (++_passes == PassesMax || IsLateBehindWriters(_reads))
         {
             Exchange.Begin(client);
         }
@@ -140,6 +143,14 @@ internal sealed class SnapshotRead(TransactionExchange exchange, ClientTransacti
             (_before, _reads) = (Array.ConvertAll(states, static state => WatchedState.Of(state)), null);
             Continue();
         }
+    }
+
+    /// <summary>A slow link alone is no reason to lock, because a full store has no room for locks.</summary>
+    private bool IsLateBehindWriters(StateReads reads)
+    {
+        var haveChanged = _before is not null;
+        return (haveChanged && client.HasUsed(PassesShare))
+            || ((haveChanged || reads.HaveWaited) && reads.States.Length <= FewKeysMax && IsDelayed());
     }
 
     private bool IsDelayed() => Exchange.Serving is { Context: var context }

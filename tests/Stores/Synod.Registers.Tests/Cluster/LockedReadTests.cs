@@ -3,7 +3,7 @@ using Synod.Registers.Requests;
 
 namespace Synod.Registers.Tests.Cluster;
 
-/// <summary>A delayed read of two registers has locked them, and no peer gets its commit.</summary>
+/// <summary>A late read has needed a round, so it has locked its registers. No peer gets its commit.</summary>
 public sealed class LockedReadTests
 {
     private readonly TestCluster _cluster = new(3, new RegisterOptions { RequestTimeout = TimeSpan.FromSeconds(2) });
@@ -11,9 +11,11 @@ public sealed class LockedReadTests
 
     public LockedReadTests()
     {
+        _cluster.Without(1, () => _cluster.Change(2, "locked 1", "set a"));
+        _cluster.Kill(3);
         _cluster.Network.Passes = static (_, _, _) => false;
         _cluster[1].Submit(_read);
-        _cluster.Pass(500);
+        _cluster.Pass(300);
         _cluster.Network.Passes = (_, _, packet) => !_read.HasLocked || packet.Span.IndexOf("locked"u8) < 0;
         _cluster.Run(() => _read.HasLocked);
     }
@@ -21,6 +23,7 @@ public sealed class LockedReadTests
     [Fact]
     public void It_fails_as_busy_while_a_quorum_serves_others()
     {
+        _cluster.Pass(7); // Otherwise the first change shares the lost packets.
         while (_read.Failure is null)
         {
             _cluster.Change(1, "other", "set a");
@@ -33,7 +36,6 @@ public sealed class LockedReadTests
     public void It_fails_for_lack_of_a_quorum_otherwise()
     {
         _cluster.Kill(2);
-        _cluster.Kill(3);
 
         _cluster.Run(() => _read.Failure is not null);
 
