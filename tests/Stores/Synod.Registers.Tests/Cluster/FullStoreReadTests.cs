@@ -1,6 +1,6 @@
 namespace Synod.Registers.Tests.Cluster;
 
-/// <summary>A full store still reads several keys that nobody changes, also if the links pause for a moment.</summary>
+/// <summary>A full store still reads several keys that nobody changes, even if the links pause.</summary>
 public sealed class FullStoreReadTests
 {
     private readonly TestCluster _cluster = new();
