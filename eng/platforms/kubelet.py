@@ -91,7 +91,7 @@ class Workload(threading.Thread):
 
 class Job(Workload):
     def command(self) -> list[str]:
-        """The script of the job, with the rights of its account."""
+        """The script of the job, with the rights of its account. That of the last release finds the API by name."""
         spec = self.item["spec"]["template"]["spec"]
         account = pathlib.Path(f"accounts/{self.name}")
         account.mkdir(parents=True, exist_ok=True)
@@ -103,6 +103,7 @@ class Job(Workload):
         server = urllib.parse.urlsplit(self.api.url)
         return ["env", f"KUBERNETES_SERVICE_HOST={server.hostname}", f"KUBERNETES_SERVICE_PORT={server.port}",
                 *(word.replace("/var/run/secrets/kubernetes.io/serviceaccount", str(account))
+                  .replace("https://kubernetes.default.svc", self.api.url)
                   for word in container["command"] + container.get("args", []))]
 
     def run(self) -> None:
