@@ -310,7 +310,7 @@ internal sealed class RegisterEdit(in RegisterView view, long now)
         (Whole._heldBytes, _heldBytes) = (Whole._heldBytes + bytes - _heldBytes, bytes);
         if (Whole._heldBytes > HeldBytesMax)
         {
-            throw new LimitException(FailureText.Of(RegisterFailure.TooLarge));
+            throw new LimitException(FailureText.OfChange(RegisterFailure.TooLarge));
         }
     }
 

@@ -218,7 +218,7 @@ internal sealed class ChannelCommands(
         {
             reply.Error(result.WasSent
                 ? KnownErrors.NoMajorityForMessages
-                : FailureText.Of(RegisterFailure.TooManyRequests));
+                : FailureText.OfChange(RegisterFailure.TooManyRequests));
             return;
         }
         reply.Array(2 * channels.Count);

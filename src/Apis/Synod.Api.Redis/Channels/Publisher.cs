@@ -47,7 +47,7 @@ internal sealed class Publisher
             reply.Integer(Subscriptions.Sum(result, 0));
             return;
         }
-        reply.Error(FailureText.Of(result.WasSent ? RegisterFailure.Unknown : RegisterFailure.TooManyRequests));
+        reply.Error(FailureText.OfChange(result.WasSent ? RegisterFailure.Unknown : RegisterFailure.TooManyRequests));
     }
 
     /// <summary>Waits until a majority answers. Returns false if it does not in time.</summary>

@@ -12,8 +12,8 @@ internal static class FailureText
     private const string CannotLock = " is too small to delete these keys at one moment. Delete fewer keys in each "
         + "command, or one at a time; the command was not executed";
 
-    /// <summary>Returns the error for a request without an outcome.</summary>
-    public static string Of(RegisterFailure failure) => failure switch
+    /// <summary>Returns the error for a change without an outcome.</summary>
+    public static string OfChange(RegisterFailure failure) => failure switch
     {
         RegisterFailure.TooManyRequests =>
             "TRYAGAIN too many requests wait on this node or for these keys; the command was not executed",
@@ -34,6 +34,10 @@ internal static class FailureText
     {
         RegisterFailure.NoSpace => "MISCONF the disk of this node is full, and its reserve" + CannotLock,
         RegisterFailure.NoMemory => "OOM the free memory of the registers" + CannotLock,
-        _ => Of(failure),
+        _ => OfChange(failure),
     };
+
+    /// <summary>Returns the error for a failed read. A read changes nothing, so the code is never UNKNOWN.</summary>
+    public static string OfRead(RegisterFailure failure) =>
+        OfChange(failure == RegisterFailure.Unknown ? RegisterFailure.NoQuorum : failure);
 }

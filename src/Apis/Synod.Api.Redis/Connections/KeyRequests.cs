@@ -107,7 +107,7 @@ internal sealed class KeyChange(CommandBatch batch, ReadOnlyMemory<byte> key, Co
     {
         if (Failure is { } failure)
         {
-            reply.Error(FailureText.Of(failure));
+            reply.Error(FailureText.OfChange(failure));
             return;
         }
         reply.Raw(Answer.Span);
@@ -235,7 +235,7 @@ internal sealed class KeyRead(
     {
         if (Failure is { } failure)
         {
-            reply.Error(FailureText.Of(failure));
+            reply.Error(FailureText.OfRead(failure));
             return;
         }
         if (!_answer.IsEmpty)

@@ -260,7 +260,7 @@ internal sealed class RedisConnection(
 
     private string? RefusalOf(Command command) => CommandRights.RefusalOf(session.Login.Rights, command, session)
         ?? (clock.IsUnfitFor(command) ? KnownErrors.UncomparedClock : null)
-        ?? (_reply.HasLackedQuorum && NeedsQuorum(command) ? FailureText.Of(RegisterFailure.NoQuorum) : null)
+        ?? (_reply.HasLackedQuorum && NeedsQuorum(command) ? FailureText.OfChange(RegisterFailure.NoQuorum) : null)
         ?? (session is { Protocol: 2, Subscriber.Listening: > 0 }
             ? ChannelCommands.RefusalWhileSubscribed(command.Arguments) : null)
         ?? (!session.IsSelectRefused || CommandRights.UsesNoData(command.Arguments) ? null

@@ -114,12 +114,12 @@ internal sealed class SeveralKeys : IPendingReply
         if (_reads.Find(read => read.Failure is not null) is { } failed)
         {
             // A retry cannot succeed if the answer is too long, although an earlier key has failed for another reason.
-            return FailureText.Of(_size.IsExceeded ? RegisterFailure.TooLarge : failed.Failure!.Value);
+            return FailureText.OfRead(_size.IsExceeded ? RegisterFailure.TooLarge : failed.Failure!.Value);
         }
         if (_changes is not [{ Failure: { } failure }, ..])
         {
             return null;
         }
-        return _isSet ? FailureText.Of(failure) : FailureText.OfDeletion(failure);
+        return _isSet ? FailureText.OfChange(failure) : FailureText.OfDeletion(failure);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, Time
     {
         if (!await _longCall.WaitAsync(delayMax).ConfigureAwait(false))
         {
-            return ComputeCall.ErrorOf(FailureText.Of(RegisterFailure.TooManyRequests));
+            return ComputeCall.ErrorOf(FailureText.OfChange(RegisterFailure.TooManyRequests));
         }
         try
         {
@@ -117,7 +117,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, Time
         var failure = changes.Find(change => change.Failure is not null)?.Failure;
         return (
             changes.Count(static change => change.Failure is null),
-            failure is { } reason ? FailureText.Of(reason) : null);
+            failure is { } reason ? FailureText.OfChange(reason) : null);
     }
 
     /// <summary>Lists the registers of keys.</summary>
@@ -154,7 +154,8 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, Time
 
         public override void Done(in RegisterView state) => Ended.SetResult((state, null));
 
-        public override void Fail(RegisterFailure failure) => Ended.SetResult((default, FailureText.Of(failure)));
+        public override void Fail(RegisterFailure failure) =>
+            Ended.SetResult((default, FailureText.OfRead(failure)));
     }
 
     private sealed class Watch(ReadOnlyMemory<byte> key) : WatchRequest(key)
@@ -167,7 +168,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, Time
         public override void Fail(RegisterFailure failure)
         {
             Release();
-            Ended.SetResult((default, FailureText.Of(failure)));
+            Ended.SetResult((default, FailureText.OfRead(failure)));
         }
     }
 
@@ -180,7 +181,7 @@ internal sealed class RegisterCalls(IRegisterNode node, ByteBudget answers, Time
             Ended.SetResult(new KeyPage(keys, next, null));
 
         public override void Fail(RegisterFailure failure) =>
-            Ended.SetResult(new KeyPage([], null, FailureText.Of(failure)));
+            Ended.SetResult(new KeyPage([], null, FailureText.OfRead(failure)));
     }
 }
 

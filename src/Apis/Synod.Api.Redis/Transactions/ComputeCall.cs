@@ -58,5 +58,6 @@ internal class ComputeCall(RegisterList list, int database, Command change, bool
 
     public override void Done() => _ended.SetResult(_outcome);
 
-    public override void Fail(RegisterFailure failure) => _ended.SetResult(ErrorOf(FailureText.Of(failure)));
+    public override void Fail(RegisterFailure failure) =>
+        _ended.SetResult(ErrorOf(isReadOnly ? FailureText.OfRead(failure) : FailureText.OfChange(failure)));
 }

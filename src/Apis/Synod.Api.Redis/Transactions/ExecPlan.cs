@@ -28,7 +28,7 @@ internal enum ExecWay
 internal sealed class ExecPlan
 {
     private static readonly ReadOnlyMemory<byte> TooLarge =
-        ComputeCall.ErrorOf(FailureText.Of(RegisterFailure.TooLarge));
+        ComputeCall.ErrorOf(FailureText.OfChange(RegisterFailure.TooLarge));
 
     public ExecPlan(Transaction transaction, int database)
     {

@@ -73,7 +73,7 @@ internal sealed class PartsCall(ExecParts parts, HashSet<int> heavy)
     public override void Fail(RegisterFailure failure)
     {
         Failure = failure;
-        End(ComputeCall.ErrorOf(FailureText.Of(failure)));
+        End(ComputeCall.ErrorOf(FailureText.OfChange(failure)));
     }
 
     internal override int LengthCreatedBy(ReadOnlySpan<byte> change) => RedisChanges.LengthCreatedBy(change);

@@ -293,12 +293,12 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
     }
 
     [Theory]
-    [InlineData(RegisterFailure.Unknown, "-UNKNOWN ", null)] // The registers never give that to a read.
+    [InlineData(RegisterFailure.Unknown, "-UNKNOWN ", "-CLUSTERDOWN ")]
     [InlineData(RegisterFailure.NoQuorum, "-CLUSTERDOWN ", "-CLUSTERDOWN ")]
     [InlineData(RegisterFailure.TooManyRequests, "-TRYAGAIN ", "-TRYAGAIN ")]
     [InlineData(RegisterFailure.NotServing, "-LOADING ", "-LOADING ")]
     [InlineData(RegisterFailure.NoSpace, "-MISCONF ", "-MISCONF ")]
-    internal void Only_a_change_that_may_have_happened_is_unknown(RegisterFailure failure, string change, string? read)
+    internal void Only_a_change_that_may_have_happened_is_unknown(RegisterFailure failure, string change, string read)
     {
         using var client = new RespClient(server.Port);
         var place = $"fail:{failure}";
@@ -316,8 +316,7 @@ public sealed class ConnectionTests(RedisUnderTest server) : IClassFixture<Redis
                 : client.Ask(command);
             Assert.StartsWith(change, answer, StringComparison.Ordinal);
         }
-        string[] reads = read is null ? [] : [$"GET {place}", $"MGET {place} b", $"WATCH {place}"];
-        foreach (var command in reads)
+        foreach (var command in new[] { $"GET {place}", $"MGET {place} b", $"WATCH {place}" })
         {
             Assert.StartsWith(read, client.Ask(command), StringComparison.Ordinal);
         }
