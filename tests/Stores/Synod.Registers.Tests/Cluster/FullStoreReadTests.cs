@@ -1,6 +1,6 @@
 namespace Synod.Registers.Tests.Cluster;
 
-/// <summary>A full store still reads several keys that nobody changes, even if the links pause.</summary>
+/// <summary>A full store answers a read of several unchanged keys after a pause of the network.</summary>
 public sealed class FullStoreReadTests
 {
     private readonly TestCluster _cluster = new();
