@@ -14,14 +14,15 @@ internal sealed class PlacedNodes
     public static readonly Bucket Bucket = new("b", 1, DateTimeOffset.UnixEpoch);
 
     private readonly MemoryRegisters _registers = new();
+    private readonly PlacementOptions _options;
     private Instant _now;
     private bool _isWoken;
 
-    public PlacedNodes(int count)
+    public PlacedNodes(int count, ContentCopies agreed = ContentCopies.Three, ContentCopies wanted = default)
     {
+        _options = new PlacementOptions { Copies = wanted };
         Members = [.. Enumerable.Range(1, count).Select(number => new Member(this, new((uint)number)))];
-        Roll = new(
-            1, 1, ContentCopies.Three, [.. Members.Select(m => new ListedMember(m.Id, m.Id.Number <= 3, false))]);
+        Roll = new(1, 1, agreed, [.. Members.Select(m => new ListedMember(m.Id, m.Id.Number <= 3, false))]);
         Members.ForEach(member => Members.ForEach(peer => member.Link(peer, PeerEventKind.LinkUp)));
         Run(Members[0], node => node.Catalog.UpdateBucketAsync(Bucket.Name, static _ => Bucket));
         Wait(seconds: 5);
@@ -107,7 +108,7 @@ internal sealed class PlacedNodes
             (_cluster, Id) = (cluster, id);
             var voters = new BlobMembers(Configuration.OfMajority(3), null, AreRegistersComplete: true);
             Node = new BlobNode(
-                new BlobOptions { CollectInterval = TimeSpan.FromSeconds(20) },
+                new BlobOptions { CollectInterval = TimeSpan.FromSeconds(20), Placement = cluster._options },
                 new BlobEnvironment(
                     id, this, this, this, () => voters, (ulong)id.Number << 32, () => cluster._isWoken = true)
                 {

@@ -33,6 +33,19 @@ public sealed class PlacementRuleTests
     }
 
     [Fact]
+    public void A_voter_that_wants_three_copies_repairs_its_disk_although_the_cluster_never_agrees()
+    {
+        var cluster = new PlacedNodes(3, agreed: ContentCopies.Unset, wanted: ContentCopies.Three);
+        var chunk = cluster.Put(cluster.Members[0], Content);
+        cluster.Wait(seconds: 1);
+        Assert.True(cluster.Members[2].Disk.Remove(chunk));
+
+        cluster.Wait(seconds: 60);
+
+        Assert.Contains(chunk, cluster.Members[2].Disk);
+    }
+
+    [Fact]
     public void Full_registers_still_take_the_next_layout()
     {
         var cluster = new PlacedNodes(4);

@@ -22,4 +22,16 @@ public sealed class SettledCommandTests
         Assert.Equal(isSettled, table.IsSettled(session, sequence));
         Assert.True(table.IsSettled(session + 1, sequence));
     }
+
+    /// <summary>The two commands have the same place in the ring.</summary>
+    [Fact]
+    public void The_first_command_in_the_window_does_not_settle_the_first_one_beyond_it()
+    {
+        var table = new SessionTable();
+        var session = table.Open(new NodeId(1), 77, new Slot(5), default);
+        table.Judge(new CommandEnvelope(EnvelopeKind.Command, session, Sequence: 100, AnsweredBelow: 100));
+
+        Assert.True(table.IsSettled(session, 100));
+        Assert.False(table.IsSettled(session, 100 + SessionTable.Window));
+    }
 }

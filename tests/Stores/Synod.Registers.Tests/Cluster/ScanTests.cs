@@ -104,6 +104,21 @@ public sealed class ScanTests
         Assert.Equal(_cluster.Read(2, "a") is null ? [] : ["a"], listed);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_scan_asks_the_other_peer_soon_if_one_is_frozen(uint frozen)
+    {
+        _cluster.Network.Measured = static (_, _) => new LinkDelay { RoundTrip = TimeSpan.FromMilliseconds(1) };
+        _cluster.Change(1, "a", "set x");
+        _cluster.Pass(milliseconds: 5);
+        _cluster.Network.Isolate(new NodeId(frozen), silently: true);
+        var began = _cluster.Now;
+
+        Assert.Equal(["a"], _cluster.Scan(1, ""));
+        Assert.InRange(_cluster.Now - began, TimeSpan.Zero, new RegisterOptions().ResendAfter / 2);
+    }
+
     private void CutOff(uint node) =>
         _cluster.Network.Passes = (from, to, _) => from.Number != node && to.Number != node;
 
