@@ -116,19 +116,9 @@ internal sealed class MemberActions(
             throw Refusal($"the other members have no room for the S3 content of {member}. First add a member, or "
                 + "delete objects");
         }
-        var request = new MemberRemoveRequest { ID = found.ID };
-        MemberRemoveResponse answer;
-        try
-        {
-            answer = await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false);
-        }
-        catch (EtcdException e) when (e.Outcome == RequestOutcome.Unknown)
-        {
-            throw new EtcdException(e.Status, e.Outcome, $"{e.Message}; a store may still need {member}, so keep it "
-                + "and its disk, even if the list no longer shows it. Repeat this command to wait again");
-        }
+        var others = await RemoveUntilUnneededAsync(found.ID, member).ConfigureAwait(false);
         output.WriteLine($"{member} is removed. If it runs, leave it running: it stops when it is no longer needed.");
-        Folders?.Removed(answer.Members, found.Name);
+        Folders?.Removed(others, found.Name);
         if (content is { IsPlaced: true })
         {
             await AwaitDrainAsync(found).ConfigureAwait(false);
@@ -209,6 +199,39 @@ internal sealed class MemberActions(
             }
         }
         return null;
+    }
+
+    /// <summary>The cluster answers only when no store needs the member, which can outlast a request.</summary>
+    /// <returns>The other members.</returns>
+    private async Task<IList<Member>> RemoveUntilUnneededAsync(ulong id, string member)
+    {
+        var request = new MemberRemoveRequest { ID = id };
+        var mayBeChosen = false;
+        try
+        {
+            do
+            {
+                try
+                {
+                    return (await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false)).Members;
+                }
+                // A node that is behind can miss the member too. So only the list below proves that it has left.
+                catch (EtcdException e) when (
+                    e.Outcome == RequestOutcome.Unknown || (mayBeChosen && e.Status == StatusCode.NotFound))
+                {
+                    mayBeChosen = true;
+                    await WaitAsync($"Waiting until no store needs {member}. Keep it and its disk. If this lasts, see "
+                        + "synod status ...").ConfigureAwait(false);
+                }
+            }
+            while ((await CurrentAsync(withLeaving: true).ConfigureAwait(false)).Any(each => each.ID == id));
+            return await CurrentAsync().ConfigureAwait(false);
+        }
+        catch (EtcdException e) when (mayBeChosen)
+        {
+            throw new EtcdException(e.Status, RequestOutcome.Unknown, $"{e.Message}; a store may still need {member}, "
+                + "so keep it and its disk, even if the list no longer shows it. Repeat this command to wait again");
+        }
     }
 
     private async Task AwaitDrainAsync(Member leaving)

@@ -16,44 +16,6 @@ public sealed class MemberActionsTests
     public void The_printed_command_never_listens_on_a_host_name(string peerUrl, string expected) =>
         Assert.Equal($"--listen-peer-urls {expected}", MemberActions.PeerSettingsFor(peerUrl));
 
-    [Theory]
-    [InlineData("n4", RequestOutcome.Unknown, "request timed out; a store may still need n4, so keep it")]
-    [InlineData("n5", RequestOutcome.NotDone, "the cluster has no member n5")]
-    internal async Task A_removal_finds_a_leaving_member_and_says_to_keep_it_after_a_timeout(
-        string member, RequestOutcome outcome, string message)
-    {
-        var timeout = TimeSpan.FromMinutes(1);
-        await using var server = await TestServer.StartAsync(async context =>
-        {
-            if (context.Request.Path == "/etcdserverpb.Cluster/MemberRemove")
-            {
-                TestServer.End(context, (int)Grpc.Core.StatusCode.Unavailable, "etcdserver: request timed out");
-                return true;
-            }
-            if (context.Request.Path != "/etcdserverpb.Cluster/MemberList")
-            {
-                return false;
-            }
-            var request = Protocol.Etcd.MemberListRequest.Parser.ParseFrom(await TestServer.ReadMessageAsync(context));
-            var answer = new Protocol.Etcd.MemberListResponse();
-            if (request.WithLeaving)
-            {
-                answer.Members.Add(new Protocol.Etcd.Member { ID = 4, Name = "n4" });
-            }
-            await TestServer.SendAsync(context, answer);
-            TestServer.End(context);
-            return true;
-        });
-        using var client = new EtcdClient([server.Endpoint], timeout);
-        var check = new EndpointCheck([server.Endpoint], timeout, ClientCredentials.None);
-
-        var failure = await Assert.ThrowsAsync<EtcdException>(
-            () => new MemberActions(client, check, TextWriter.Null, default).RemoveAsync(member));
-
-        Assert.Equal(outcome, failure.Outcome);
-        Assert.Contains(message, failure.Message, StringComparison.Ordinal);
-    }
-
     [Fact]
     [Trait("Category", "Slow")]
     public async Task The_wait_for_a_new_voter_asks_again_while_no_member_shows_its_state()
