@@ -24,6 +24,8 @@ internal sealed record InitialMember(NodeId Id, string Name, IReadOnlyList<strin
 /// <summary>Identity and limits of a node.</summary>
 internal record NodeOptions
 {
+    public static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(7);
+
     /// <summary>This node.</summary>
     public required NodeId Self { get; init; }
 
@@ -57,7 +59,7 @@ internal record NodeOptions
     public SnapshotOptions Snapshots { get; init; } = new();
 
     /// <summary>The time after which a request fails or its outcome is reported as unknown.</summary>
-    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(7);
+    public TimeSpan RequestTimeout { get; init; } = DefaultRequestTimeout;
 
     /// <summary>The time after which a command that got no answer is sent to the leader again.</summary>
     public TimeSpan ForwardRetry { get; init; } = TimeSpan.FromMilliseconds(750);

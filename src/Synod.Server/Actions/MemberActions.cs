@@ -36,6 +36,12 @@ internal sealed class MemberActions(
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DrainInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// A node works on one change of members at a time, even if its caller has left. So a repetition before the node's
+    /// own time limit would fill its queue.
+    /// </summary>
+    private static readonly TimeSpan RemovalTimeout = Engine.NodeOptions.DefaultRequestTimeout * 2;
+
     private string? _progress;
 
     /// <summary>Null unless the command has the operator's profile.</summary>
@@ -213,15 +219,18 @@ internal sealed class MemberActions(
             {
                 try
                 {
-                    return (await ChangeAsync((c, o) => c.MemberRemoveAsync(request, o)).ConfigureAwait(false)).Members;
+                    var answer = await ChangeAsync(
+                        (c, o) => c.MemberRemoveAsync(request, o), timeout: static () => RemovalTimeout)
+                        .ConfigureAwait(false);
+                    return answer.Members;
                 }
                 // A node that is behind can miss the member too. So only the list below proves that it has left.
                 catch (EtcdException e) when (
                     e.Outcome == RequestOutcome.Unknown || (mayBeChosen && e.Status == StatusCode.NotFound))
                 {
                     mayBeChosen = true;
-                    await WaitAsync($"Waiting until no store needs {member}. Keep it and its disk. If this lasts, see "
-                        + "synod status ...").ConfigureAwait(false);
+                    await WaitAsync($"Waiting until {member} is removed and no store needs it ({e.Message}). Keep it "
+                        + "and its disk. If this lasts, see synod status ...").ConfigureAwait(false);
                 }
             }
             while ((await CurrentAsync(withLeaving: true).ConfigureAwait(false)).Any(each => each.ID == id));
@@ -303,13 +312,14 @@ internal sealed class MemberActions(
         ?? throw Refusal($"the cluster has no member {member}; synod member list shows the members");
 
     private async Task<T> ChangeAsync<T>(
-        Func<Cluster.ClusterClient, CallOptions, AsyncUnaryCall<T>> call, string withoutQuorum = QuorumAdvice)
+        Func<Cluster.ClusterClient, CallOptions, AsyncUnaryCall<T>> call, string withoutQuorum = QuorumAdvice,
+        Func<TimeSpan>? timeout = null)
     {
         while (true)
         {
             try
             {
-                return await client.CallAnyAsync((i, o) => call(new(i), o), isChange: true, cancellation)
+                return await client.CallAnyAsync((i, o) => call(new(i), o), isChange: true, cancellation, timeout)
                     .ConfigureAwait(false);
             }
             catch (EtcdException e) when (e.Message.Contains("still in progress", StringComparison.Ordinal))

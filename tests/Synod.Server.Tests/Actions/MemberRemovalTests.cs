@@ -1,3 +1,4 @@
+using System.Globalization;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Synod.Client.Etcd;
@@ -14,6 +15,9 @@ public sealed class MemberRemovalTests
     private static readonly Status NotFound = new(StatusCode.NotFound, "etcdserver: member not found");
     private static readonly Status NoLeader = new(StatusCode.Unavailable, "etcdserver: no leader");
 
+    /// <summary>The time that each request for the removal gives the node.</summary>
+    private readonly List<string> _timeouts = [];
+
     private Queue<Status> _removals = [];
 
     /// <summary>What becomes of the list when all answers to the removal are used up.</summary>
@@ -29,7 +33,7 @@ public sealed class MemberRemovalTests
         Assert.Empty(_removals);
         Assert.Collection(
             lines,
-            static line => Assert.StartsWith("Waiting until no store needs n4. Keep", line, StringComparison.Ordinal),
+            static line => Assert.Contains("request timed out). Keep it and", line, StringComparison.Ordinal),
             static line => Assert.StartsWith("n4 is removed.", line, StringComparison.Ordinal));
     }
 
@@ -67,6 +71,20 @@ public sealed class MemberRemovalTests
         Assert.Contains("no leader; a store may still need n4, so keep it", failure.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>Otherwise the repetitions would fill the node's queue of changes.</summary>
+    [Fact]
+    public async Task A_removal_gives_the_node_time_for_its_own_timeout()
+    {
+        _removals = new([Status.DefaultSuccess]);
+        var nodeTimeout = Engine.NodeOptions.DefaultRequestTimeout;
+
+        await RemoveAsync("n4", nodeTimeout - TimeSpan.FromSeconds(1));
+
+        var header = Assert.Single(_timeouts);
+        var unit = header[^1] switch { 'S' => 1, 'm' => 1e-3, var other => throw new FormatException($"{other}") };
+        Assert.True(int.Parse(header[..^1], CultureInfo.InvariantCulture) * unit > nodeTimeout.TotalSeconds, header);
+    }
+
     [Fact]
     public async Task The_removal_of_an_unknown_member_is_refused()
     {
@@ -77,11 +95,11 @@ public sealed class MemberRemovalTests
     }
 
     /// <summary>Returns the lines of the command.</summary>
-    private async Task<string[]> RemoveAsync(string member)
+    private async Task<string[]> RemoveAsync(string member, TimeSpan? requestTimeout = null)
     {
         var timeout = TimeSpan.FromMinutes(1);
         await using var server = await TestServer.StartAsync(TryAnswerAsync);
-        using var client = new EtcdClient([server.Endpoint], timeout);
+        using var client = new EtcdClient([server.Endpoint], requestTimeout ?? timeout);
         using var output = new StringWriter();
         using var limit = new CancellationTokenSource(timeout);
         var check = new EndpointCheck([server.Endpoint], timeout, ClientCredentials.None);
@@ -94,6 +112,7 @@ public sealed class MemberRemovalTests
         switch (context.Request.Path)
         {
             case "/etcdserverpb.Cluster/MemberRemove":
+                _timeouts.Add(context.Request.Headers["grpc-timeout"].ToString());
                 await AnswerAsync(context, new MemberRemoveResponse(), _removals.Dequeue());
                 return true;
             case "/etcdserverpb.Cluster/MemberList":

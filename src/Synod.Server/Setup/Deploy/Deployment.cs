@@ -218,7 +218,15 @@ internal sealed class Deployment(
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(options.WaitMax);
-        await _survey.AccessWith(limit.Token).RemoveAsync(name, output).ConfigureAwait(false);
+        try
+        {
+            await _survey.AccessWith(limit.Token).RemoveAsync(name, output).ConfigureAwait(false);
+        }
+        catch (ClusterException) when (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            throw new ClusterException($"the removal of {name} has not finished within the time of --wait. Keep {name} "
+                + "and its disk; synod status says what the cluster still needs");
+        }
     }
 
     private async Task RetireAsync(PlannedMember member)
