@@ -19,6 +19,11 @@ internal static class InlineCompletions
 
     private static bool TrySet(Socket socket, bool isInline)
     {
+        // Windows lacks the property. Under Wine, threads that missed it at once have hung in the runtime for ever.
+        if (OperatingSystem.IsWindows())
+        {
+            return false;
+        }
         try
         {
             SetPreference(socket, isInline);
