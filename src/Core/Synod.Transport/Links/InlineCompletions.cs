@@ -19,7 +19,7 @@ internal static class InlineCompletions
 
     private static bool TrySet(Socket socket, bool isInline)
     {
-        // Windows lacks the property. Under Wine, threads that missed it at once have hung in the runtime for ever.
+        // Windows lacks the property. Under Wine, concurrent calls for a missing property can deadlock the runtime.
         if (OperatingSystem.IsWindows())
         {
             return false;
