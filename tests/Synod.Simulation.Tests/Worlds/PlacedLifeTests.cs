@@ -36,6 +36,12 @@ public sealed class PlacedLifeTests(ITestOutputHelper output)
     public void A_request_that_outlasts_an_episode_with_accidents_may_fail() =>
         Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(801368450011), 4).Violations);
 
+    /// <summary>Two members still count on four copies when an upload gets the table with three.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    public void A_switch_to_three_copies_waits_for_every_status() =>
+        Assert.Empty(LifeWorlds.RunPlaced(new SeedRun(822079726228), 7).Violations);
+
     [Fact]
     [Trait("Category", "System")]
     public void The_judge_finds_a_member_that_confirms_chunks_which_it_lacks()

@@ -80,6 +80,11 @@ internal sealed record CopyLedger
 
     public bool WasCompleteUnder(ulong layout, NodeId holder) => layout == Layout && OnceComplete.Contains(holder);
 
+    /// <summary>Whether that version, or one between it and this one, can have a layout with more copies.</summary>
+    /// <param name="earlier">Null stands for all earlier versions.</param>
+    public bool MayHaveFewerCopiesThan(CopyLedger? earlier) =>
+        earlier is null || Layout > earlier.Layout + 1 || Copies < earlier.Copies;
+
     /// <summary>
     /// Whether a round that has stored a majority counts. In a later epoch, a holder can have lost its copy after it
     /// has confirmed it. After a skip was closed, the check of its owner can have come too early for the chunk.

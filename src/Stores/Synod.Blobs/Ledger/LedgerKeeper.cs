@@ -27,6 +27,9 @@ internal sealed class LedgerKeeper(BlobNode node)
     /// <summary>When this process has first seen the version that it knows.</summary>
     private Instant _learnedAt;
 
+    /// <summary>Ends when no status counts on more copies than the layout of the known version has.</summary>
+    private Task _copiesSettled = Task.CompletedTask;
+
     /// <summary>Ends when a peer reports another version.</summary>
     private TaskCompletionSource _acknowledged = new();
 
@@ -87,12 +90,16 @@ internal sealed class LedgerKeeper(BlobNode node)
     public async ValueTask<CopyLedger> CurrentAsync() =>
         Leased is { } leased && leased.HoldsAt(node.Actor.Now) ? leased.Ledger : await ReadAsync();
 
-    /// <summary>Returns a ledger, and the layout that it has adopted, if there is one.</summary>
+    /// <summary>
+    /// Returns a ledger, and the layout that it has adopted, if there is one. The copies of that layout are enough for
+    /// every status.
+    /// </summary>
     public async ValueTask<(CopyLedger Ledger, Layout? Layout)> WithLayoutAsync()
     {
         while (true)
         {
             var ledger = Known ?? await ReadAsync();
+            await _copiesSettled;
             var layout = await node.Placement.KnownAsync();
             if (ledger.Layout == (layout?.Number ?? 0))
             {
@@ -199,8 +206,10 @@ internal sealed class LedgerKeeper(BlobNode node)
         _leaseEnd = readAt + Lease > _leaseEnd ? readAt + Lease : _leaseEnd;
         if (Known is null || ledger.Number > Known.Number)
         {
+            var mayHaveFewerCopies = ledger.MayHaveFewerCopiesThan(Known);
             Known = ledger;
             _learnedAt = node.Actor.Now;
+            _copiesSettled = mayHaveFewerCopies ? SettleAsync(ledger) : _copiesSettled;
             node.Placement.Exchange(node.Environment.Placement!);
         }
         return ledger;

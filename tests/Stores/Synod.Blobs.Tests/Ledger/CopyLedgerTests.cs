@@ -18,6 +18,18 @@ public sealed class CopyLedgerTests
     }
 
     [Fact]
+    public void A_layout_that_a_member_has_not_seen_can_have_had_more_copies()
+    {
+        var three = Settled(3);
+
+        Assert.False(three.Register(First, roll: 1).MayHaveFewerCopiesThan(three));
+        Assert.False(Moved(three, holders: 4).MayHaveFewerCopiesThan(three));
+        Assert.True(Moved(three, holders: 2).MayHaveFewerCopiesThan(three));
+        Assert.True(Moved(Moved(three, holders: 4), holders: 5).MayHaveFewerCopiesThan(three));
+        Assert.True(three.MayHaveFewerCopiesThan(null));
+    }
+
+    [Fact]
     public void A_dead_member_counts_once_until_all_others_have_its_share()
     {
         var dead = new NodeId(5);

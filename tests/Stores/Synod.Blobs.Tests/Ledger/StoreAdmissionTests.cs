@@ -110,6 +110,38 @@ public sealed class StoreAdmissionTests
     }
 
     [Fact]
+    public void A_layout_with_fewer_copies_takes_no_chunk_while_a_status_counts_on_more()
+    {
+        var reader = _cluster.Members[1];
+        reader.Before = static _ => RegisterFailure.NoQuorum; // Its lease lasts longer than the following second.
+        _cluster.Remove(_cluster.Members[2]);
+        _cluster.Wait(seconds: 1);
+        Assert.Equal(2, Uploader.Node.Ledger.Known!.Copies);
+        Assert.Equal(2, reader.FailuresTolerated);
+
+        _cluster.Put(Uploader, Content);
+
+        Assert.Equal(2, _cluster.Members.Count(static member => member.Disk.Count > 0));
+        Assert.Equal(0, reader.FailuresTolerated);
+    }
+
+    [Fact]
+    public void No_upload_waits_for_the_lease_of_a_dead_member_when_a_layout_keeps_the_number_of_copies()
+    {
+        var cluster = new PlacedNodes(4);
+        var (uploader, dead) = (cluster.Members[0], cluster.Members[3]);
+        cluster.Kill(dead);
+        cluster.Remove(dead);
+        cluster.Wait(seconds: 1);
+        Assert.DoesNotContain(dead.Id, uploader.Node.Ledger.Known!.Holders);
+        var before = uploader.Node.Actor.Now;
+
+        cluster.Put(uploader, Content);
+
+        Assert.Equal(before, uploader.Node.Actor.Now);
+    }
+
+    [Fact]
     public void A_ledger_from_before_a_recovery_says_nothing()
     {
         var ahead = Uploader.Node.Ledger.Known! with { Origin = 2, Layout = 9 };
