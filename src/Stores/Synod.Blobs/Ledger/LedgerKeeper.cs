@@ -190,9 +190,7 @@ internal sealed class LedgerKeeper(BlobNode node)
         }
     }
 
-    private CopyLedger Adopt(CopyLedger ledger) => node.Placement.Layout is { } layout
-        ? ledger.Adopt(layout.Number, layout.Copies, layout.Holders.Select(static holder => holder.Id))
-        : ledger;
+    private CopyLedger Adopt(CopyLedger ledger) => node.Placement.Layout?.AdoptedBy(ledger) ?? ledger;
 
     private CopyLedger Decode(ReadOnlyMemory<byte>? payload)
     {

@@ -1,4 +1,5 @@
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Ledger;
 using Synod.Contracts.Messages;
 using Synod.Paxos;
 
@@ -32,6 +33,10 @@ internal sealed record Layout(ulong Number, IReadOnlyList<Holder> Holders, Chunk
     public double ShareOf(NodeId member) => Find(member) is null ? 0
         : Table is null ? 1
         : Table.PartitionsOf(member) / (double)ChunkTable.Partitions;
+
+    /// <summary>Returns the ledger itself if it has this layout or a later one.</summary>
+    public CopyLedger AdoptedBy(CopyLedger ledger) =>
+        ledger.Adopt(Number, Copies, Holders.Select(static holder => holder.Id));
 
     /// <summary>Returns null for a register that is empty.</summary>
     public static Layout? Read(ReadOnlyMemory<byte>? payload)

@@ -91,8 +91,11 @@ internal sealed record PlacementView(
         {
             return 0;
         }
+
+        // A full journal can keep a layout out of the ledger. Handovers follow it anyway, because they free the disks.
         return Tolerance.Of(
-            leased.Ledger, member => ReportOf(member) is { IsRegistered: true } && works?.Invoke(member) != false);
+            Layout?.AdoptedBy(leased.Ledger) ?? leased.Ledger,
+            member => ReportOf(member) is { IsRegistered: true } && works?.Invoke(member) != false);
     }
 
     /// <summary>The layout that the leader should write; null if the present one stays.</summary>

@@ -1,9 +1,11 @@
+using System.Text;
 using Synod.Blobs.Chunks;
+using Synod.Blobs.Metadata;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Tests;
 
-/// <summary>The status after a running member has lost a chunk.</summary>
+/// <summary>The status after a running member has lost a chunk, or has given it away.</summary>
 public sealed class LostChunkTests
 {
     private readonly PlacedNodes _cluster = new(3);
@@ -26,6 +28,23 @@ public sealed class LostChunkTests
         _cluster.Wait(seconds: 25);
         Assert.Single(Owner.Disk);
         Assert.Equal(2, _cluster.FailuresTolerated);
+    }
+
+    [Fact]
+    public void The_status_counts_a_handover_to_fewer_copies_that_a_full_journal_cannot_record()
+    {
+        var leaving = _cluster.Members[2];
+        _cluster.Put(_cluster.Members[0], [1]);
+        _cluster.Members.ForEach(static member => member.Before = static request =>
+            request is ChangeRequest change && Encoding.UTF8.GetString(change.Key.Span) == RegisterKeys.Ledger
+                ? RegisterFailure.NoSpace
+                : null);
+
+        _cluster.Remove(leaving);
+        _cluster.Wait(seconds: 60);
+
+        Assert.Empty(leaving.Disk);
+        Assert.Equal(1, _cluster.FailuresTolerated);
     }
 
     [Fact]
