@@ -59,6 +59,8 @@ check_wine_service() {
   eng/platforms/service.py --emulator wine "Z:$work/win-x64/synod.exe" 'C:\synod-service'
 }
 
+# Wine 8's unwinder can fault in itself until a thread's stack overflows, also in .NET programs without Synod. Wine then
+# prints "stack overflow", and the process hangs or ends with any status. Repeat such a project.
 check_wine_tests() {
   local name folder status=0
   start_wine
@@ -67,9 +69,10 @@ check_wine_tests() {
     # Tests find the repository above their assembly.
     publish "$folder" win-x64 "$folder/bin/wine"
     # shellcheck disable=SC2046 # Each line is an option and its value.
-    timeout 30m wine "$folder/bin/wine/Synod.$name.Tests.exe" \
+    WINEDEBUG=-all,err+virtual timeout 15m wine "$folder/bin/wine/Synod.$name.Tests.exe" \
       -noLogo -noColor -trait- Category=Long -trait- System=Linux \
-      $(sed '/^#/d' eng/platforms/not-under-wine.txt) </dev/null || status=1
+      $(sed '/^#/d' eng/platforms/not-under-wine.txt) </dev/null | tee "$work/tests.log" || status=1
+    grep -q 'Errors: 0, Failed: 0,' "$work/tests.log" || status=1
   done
   return "$status"
 }
