@@ -100,7 +100,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         {
             return;
         }
-        if (!_hasRead || view.Members.Any(member => member.Report?.Layout > (_layout?.Number ?? 0)))
+        if (!_hasRead || !view.HasNewestLayout)
         {
             await ReadAsync();
         }

@@ -68,6 +68,12 @@ internal sealed record PlacementView(
 
     public bool HasAllReports => Members.Count > 0 && Members.All(static member => member.Report is not null);
 
+    /// <summary>Uploads and handovers can follow any layout that a member has read.</summary>
+    public bool HasNewestLayout => !Members.Any(member => member.Report?.Layout > (Layout?.Number ?? 0));
+
+    /// <summary>If a further layout replaced this one, the ledger would never learn that it had fewer copies.</summary>
+    private bool HasUncountedHandovers => Ledger?.Ledger.Assured > Layout?.Copies;
+
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 
     private List<ContentCopies> Wishes =>
@@ -87,7 +93,7 @@ internal sealed record PlacementView(
     /// <param name="works">Whether the disk of a member works; null if its report is enough.</param>
     public int FailuresToleratedAt(Instant now, Func<NodeId, bool>? works = null)
     {
-        if (Ledger is not { } leased || !leased.HoldsAt(now))
+        if (Ledger is not { } leased || !leased.HoldsAt(now) || !HasNewestLayout)
         {
             return 0;
         }
@@ -101,7 +107,7 @@ internal sealed record PlacementView(
     /// <summary>The layout that the leader should write; null if the present one stays.</summary>
     public Layout? NextLayout()
     {
-        if (Roll.Copies == ContentCopies.Unset || IsCurrent
+        if (Roll.Copies == ContentCopies.Unset || IsCurrent || HasUncountedHandovers
             || (Layout?.Roll.Origin == Roll.Origin && Layout.Roll.Number > Roll.Number))
         {
             return null;

@@ -114,6 +114,7 @@ public sealed class StoreAdmissionTests
     {
         var reader = _cluster.Members[1];
         reader.Before = static _ => RegisterFailure.NoQuorum; // Its lease lasts longer than the following second.
+        _cluster.Members.ForEach(static member => member.LosesReports = true);
         _cluster.Remove(_cluster.Members[2]);
         _cluster.Wait(seconds: 1);
         Assert.Equal(2, Uploader.Node.Ledger.Known!.Copies);
