@@ -24,6 +24,12 @@ public sealed class ObjectWorldTests(ITestOutputHelper output)
         Assert.Equal(one.Ledger.Last, other.Ledger.Last);
     }
 
+    /// <summary>Its database is ahead of its journal after a power failure, and the third member is cut off.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_restarted_leader_can_copy_its_state_for_the_only_other_voter() =>
+        Assert.Empty(ObjectWorld.Run(863344047247).World.Violations);
+
     [Theory]
     [Trait("Category", "System")]
     [MemberData(nameof(BugNames))]

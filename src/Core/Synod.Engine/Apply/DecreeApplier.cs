@@ -157,7 +157,10 @@ internal sealed class DecreeApplier
         _node.Service.Installed(_state.Machine);
         // An undamaged snapshot can still contain a state that differs from that of the other replicas. The next
         // comparison detects this. It may be at this slot.
-        _node.Queues.EffectSums.TryPost(new EffectSumAt(slot, _state.Machine.EffectSum));
+        if (!_state.IsAhead)
+        {
+            _node.Queues.EffectSums.TryPost(new EffectSumAt(slot, _state.Machine.EffectSum));
+        }
         _node.Sessions.SessionsChanged(_state.Sessions);
         _own.Installed();
         while (_deferred.TryPeek(out var covered) && covered.Slot <= slot)

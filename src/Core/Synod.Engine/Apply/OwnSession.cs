@@ -118,7 +118,7 @@ internal sealed class OwnSession(NodeContext node)
     {
         if (outcome is null)
         {
-            request.Fail(Failure.AnswerFailed); // One of its values is damaged.
+            request.Fail(Failure.AnswerFailed); // One of its values is damaged, or a peer's copy had its effects.
             return;
         }
         try

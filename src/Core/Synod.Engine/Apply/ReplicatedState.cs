@@ -68,10 +68,13 @@ internal sealed class ReplicatedState(uint group, IStateMachine machine)
 
     /// <summary>
     /// Whether the state machine is ahead of <see cref="AppliedUpTo"/>. This happens after a restart, if the state
-    /// machine has stored effects of commands that the journal does not show as chosen. Until the log has caught up,
-    /// the state does not match any slot that was applied.
+    /// machine has stored effects of commands that the journal does not show as chosen, and to a peer that gets a copy
+    /// of that state. Until the log has caught up, the state does not match any slot that was applied.
     /// </summary>
     internal bool IsAhead => AppliedUpTo < _durableUpTo;
+
+    /// <summary>The last slot whose effects the state machine has.</summary>
+    internal Slot MachineUpTo => Slot.Max(AppliedUpTo, _durableUpTo);
 
     /// <summary>
     /// The sum of the times in all decrees so far, in microseconds. Only decrees of data directory format 1 contain a
@@ -92,7 +95,10 @@ internal sealed class ReplicatedState(uint group, IStateMachine machine)
     /// Whether a snapshot can hold the current state. New snapshots cannot store a <see cref="DecreeTime"/>. That value
     /// becomes null with the first decree of a later format.
     /// </summary>
-    internal bool FitsIntoSnapshot => !IsAhead && DecreeTime is null && _interrupted is null;
+    internal bool FitsIntoSnapshot => !IsAhead && FitsIntoCopyForPeer;
+
+    /// <summary>A state that is ahead fits too, because its log may not catch up before that peer can vote.</summary>
+    internal bool FitsIntoCopyForPeer => DecreeTime is null && _interrupted is null;
 
     /// <summary>
     /// The configuration after the last applied slot. Only its members can open a session, or all nodes if it is null.
@@ -121,12 +127,13 @@ internal sealed class ReplicatedState(uint group, IStateMachine machine)
     internal StateCursor OpenCursor(
         ulong clusterId, Configuration configuration, bool isWhole = true, bool isLocal = false)
     {
-        Check.That(FitsIntoSnapshot); // Otherwise the snapshot would contain effects of later slots.
+        Check.That(FitsIntoCopyForPeer);
         return new StateCursor(
             this, new SnapshotHeader(
                 clusterId, group, configuration.Number, configuration.Voters, AppliedUpTo, Machine.EffectSum)
             {
                 Changed = configuration.Number > 1 ? configuration : null,
+                AheadUpTo = IsAhead ? _durableUpTo : null,
             },
             isWhole, isLocal);
     }
@@ -172,8 +179,8 @@ internal sealed class ReplicatedState(uint group, IStateMachine machine)
             (Machine as IValueFileUser)?.ReleaseFiles();
             (Machine as IDisposable)?.Dispose();
             Machine = built;
-            _durableUpTo = Slot.Zero;
-            Stored?.Flush(AppliedUpTo); // Otherwise the next start would build the state again.
+            _durableUpTo = snapshot.Header.AheadUpTo ?? Slot.Zero;
+            Stored?.Flush(MachineUpTo); // Otherwise the next start would build the state again.
         }
         OnInstalled?.Invoke(AppliedUpTo);
     }

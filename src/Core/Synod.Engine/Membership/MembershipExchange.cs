@@ -39,7 +39,7 @@ internal sealed class MembershipExchange
     public MembershipExchange(NodeContext node, LogHost host, DataDirectory directory)
     {
         (_node, _board, _host) = (node, node.Members, host);
-        _durableAtStart = node.State.Machine.DurableUpTo;
+        _durableAtStart = node.State.MachineUpTo;
         Own = new OwnMembership(node, host, directory);
         _peers = new PeerIdentities(node.Options, node.Peers);
         _progress = new ChangeProgress(node.Options, _board, node.Peers);

@@ -32,7 +32,7 @@ internal sealed class SnapshotBoard(Action wakeCore, Action wakeApply)
     /// <summary>The results, from the apply actor to the core.</summary>
     public Mailbox<BuildReport> Built { get; } = new(BuildReportsMax, wakeCore);
 
-    /// <summary>Tells whether the format of the directory allows a <see cref="LocalSnapshot"/>.</summary>
+    /// <summary>Tells whether all members can read <see cref="SnapshotHeader.AheadUpTo"/>.</summary>
     public MemberBoard Members { get; init; } = new(wakeCore);
 
     /// <summary>Whether peers need a copy of a state that stores itself.</summary>

@@ -60,6 +60,12 @@ internal sealed record SnapshotHeader(
     public Configuration? Changed { get; init; }
 
     /// <summary>
+    /// The state machine has the effects of all slots up to this one, which is later than <see cref="Slot"/>; null if
+    /// it has no further ones. Only data format 9 has this field.
+    /// </summary>
+    public Slot? AheadUpTo { get; init; }
+
+    /// <summary>
     /// The highest accepted time, more than a hundred thousand years. A higher one could overflow and stop the node.
     /// </summary>
     private const ulong DecreeTimeMax = 1UL << 62;
@@ -88,6 +94,10 @@ internal sealed record SnapshotHeader(
         {
             into.Bytes(Changed.ToValue().Span);
         }
+        if (AheadUpTo is { } ahead)
+        {
+            into.Slot(ahead);
+        }
     }
 
     internal static SnapshotHeader? Read(ref ByteReader reader, byte version)
@@ -108,8 +118,9 @@ internal sealed record SnapshotHeader(
         {
             DecreeTime = time,
             Changed = configuration > 1 ? Paxos.Configuration.FromValueOrNull(reader.Value()) : null,
+            AheadUpTo = reader.IsAtEnd ? null : reader.Slot(),
         };
-        return reader.IsBad || !reader.IsAtEnd || magic != Magic || time > DecreeTimeMax
+        return reader.IsBad || !reader.IsAtEnd || magic != Magic || time > DecreeTimeMax || header.AheadUpTo <= slot
             || configuration != (header.Changed?.Number ?? 1) ? null : header;
     }
 }

@@ -95,7 +95,7 @@ internal sealed class SnapshotTaker(
         var isWhole = state.Stored is null || board.Copy.IsWanted;
         if (state.Stored is { } stored)
         {
-            stored.Flush(state.AppliedUpTo);
+            stored.Flush(state.MachineUpTo);
             board.Copy.Begun = isWhole ? state.AppliedUpTo : Slot.Zero;
         }
         if (state.Stored is not null || board.OwnEnded >= state.AppliedUpTo)
@@ -143,14 +143,18 @@ internal sealed class SnapshotTaker(
             _replaceAt = now + ReplaceEvery;
             Begin(state);
         }
-        var isWanted = (board.IsOwnWanted && state.AppliedUpTo > board.NewestSound)
-            || (board.Copy.IsWanted && state.AppliedUpTo > Slot.Zero) || IsWantedForValues(now, state);
-        if (!IsTaking && state.FitsIntoSnapshot && isWanted)
+        var isWanted = (board.IsOwnWanted && state.AppliedUpTo > board.NewestSound) || IsWantedForValues(now, state);
+        if (!IsTaking && ((isWanted && state.FitsIntoSnapshot) || IsCopyDue(state)))
         {
             Begin(state);
         }
         return _running is { HasPostedAll: false } running ? PostSlice(now, running) : Instant.Never;
     }
+
+    /// <summary>The last release cannot read the copy of a state that is ahead.</summary>
+    private bool IsCopyDue(ReplicatedState state) =>
+        board.Copy.IsWanted && state.AppliedUpTo > Slot.Zero && state.FitsIntoCopyForPeer
+        && (!state.IsAhead || board.Members.Gate is { IsOpen: true } or { IsInUse: false });
 
     private Instant PostSlice(Instant now, RunningSnapshot running)
     {
