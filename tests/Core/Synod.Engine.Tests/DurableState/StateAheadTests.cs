@@ -1,4 +1,5 @@
 using Synod.Contracts;
+using Synod.Contracts.Messages;
 using Synod.Engine.Membership;
 using Synod.Engine.Requests;
 using Synod.Engine.Snapshots;
@@ -26,6 +27,50 @@ public sealed class StateAheadTests
     [InlineData(true, false)]
     [InlineData(true, true)]
     public void Two_of_three_voters_serve_again(bool missesChangeOfMembers, bool isAhead)
+    {
+        var (leader, behind) = RestartTwo(missesChangeOfMembers, isAhead);
+
+        RunUntil("the state is copied", () => behind.Node!.State.Machine.EffectSum == leader.File.Total);
+        Count(leader);
+        Kill(behind);
+        Start(behind);
+        Count(behind);
+        Pass(seconds: 5);
+        Assert.All(Running, static machine => Assert.Equal(104UL, machine.Node!.State.Machine.EffectSum));
+    }
+
+    [Fact]
+    public void The_copy_waits_until_no_member_can_run_the_last_release()
+    {
+        var (leader, behind) = RestartTwo(missesChangeOfMembers: true, isAhead: true);
+        var gate = leader.Node!.Membership.Gate;
+        gate.IsInUse = true;
+
+        Pass(seconds: 10);
+        Assert.NotEqual(leader.File.Total, behind.Node!.State.Machine.EffectSum);
+
+        gate.Open();
+        RunUntil("the state is copied", () => behind.Node.State.Machine.EffectSum == leader.File.Total);
+    }
+
+    [Theory]
+    [InlineData(6, false)]
+    [InlineData(7, false)]
+    [InlineData(8, true)]
+    public void A_header_can_only_be_ahead_of_its_own_slot(ulong aheadUpTo, bool isRead)
+    {
+        var writer = new ByteWriter();
+        new SnapshotHeader(1, 0, 1, [new(1)], new Slot(7), 0) { AheadUpTo = new Slot(aheadUpTo) }.Write(writer);
+        var whole = new ByteReader(writer.Memory);
+        var cut = new ByteReader(writer.Memory[..^1]);
+
+        var header = SnapshotHeader.Read(ref whole, SnapshotHeader.FormatVersion);
+
+        Assert.Equal(isRead ? new Slot(aheadUpTo) : null, header?.AheadUpTo);
+        Assert.Null(SnapshotHeader.Read(ref cut, SnapshotHeader.FormatVersion));
+    }
+
+    private (Machine Leader, Machine Behind) RestartTwo(bool missesChangeOfMembers, bool isAhead)
     {
         Array.ForEach(_machines, Start);
         Count(_machines[0]);
@@ -56,13 +101,7 @@ public sealed class StateAheadTests
         Start(behind);
 
         Assert.Equal(isAhead, leader.Node.State.IsAhead);
-        RunUntil("the state is copied", () => behind.Node!.State.Machine.EffectSum == leader.File.Total);
-        Count(leader);
-        Kill(behind);
-        Start(behind);
-        Count(behind);
-        Pass(seconds: 5);
-        Assert.All(Running, static machine => Assert.Equal(104UL, machine.Node!.State.Machine.EffectSum));
+        return (leader, behind);
     }
 
     private void Start(Machine machine)
@@ -189,7 +228,7 @@ public sealed class StateAheadTests
         public StateMachineNode? Node { get; set; }
     }
 
-    private sealed class StoredCounter(CounterFile file) : IStoredStateMachine
+    private sealed class StoredCounter(CounterFile file) : IStoredStateMachine, IDisposable
     {
         private readonly DurableCounter _counter = new(file);
 
@@ -209,6 +248,8 @@ public sealed class StateAheadTests
         public ISnapshotBuilder? BuildFromSnapshot(byte formatVersion) => _counter.BuildFromSnapshot(formatVersion);
 
         public void Flush(Slot slot) => file.Slot = slot;
+
+        public void Dispose() => _counter.Dispose();
     }
 
     private sealed class Removal(ulong publicId) : MemberChangeRequest(new RemoveMember(publicId))
