@@ -19,6 +19,6 @@ public interface IStoredStateMachine : IStateMachine
     /// Makes this state durable, also one that was built from a snapshot. Afterwards
     /// <see cref="IStateMachine.DurableUpTo"/> is at least the slot, also after a crash.
     /// </summary>
-    /// <param name="slot">The last applied slot. It can be later than that of the last command.</param>
+    /// <param name="slot">The slot that this state belongs to. It can be later than that of its last command.</param>
     void Flush(Slot slot);
 }

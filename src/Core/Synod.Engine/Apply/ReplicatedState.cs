@@ -290,7 +290,7 @@ internal sealed class ReplicatedState(uint group, IStateMachine machine)
     }
 
     /// <summary>
-    /// Runs the command of <see cref="AppliedUpTo"/>, unless the state machine has stored its effects before a restart.
+    /// Runs the command of <see cref="AppliedUpTo"/>, unless the state machine is ahead and has its effects already.
     /// In that case the outcome is null.
     /// </summary>
     private AppliedDecree Run(in Call call, ReadOnlySpan<byte> command)

@@ -53,6 +53,9 @@ internal sealed class LayoutKeeper(BlobNode node)
     /// <summary>A restored member has only its share. A pass as a voter would fetch all content.</summary>
     public bool AwaitsSetting => node.Options.Placement.Copies == ContentCopies.Three && node.Actor.Now < _settingDueAt;
 
+    /// <summary>A further layout must wait for this, or the ledger would miss one with fewer copies.</summary>
+    private bool IsLayoutCounted => _layout is null || node.Ledger.Known?.Assured <= _layout.Copies;
+
     private MemberRoll? Roll => node.Environment.Placement?.Roll();
 
     /// <summary>Takes one step that does not wait, so that reports leave also without a quorum.</summary>
@@ -104,7 +107,7 @@ internal sealed class LayoutKeeper(BlobNode node)
         {
             await ReadAsync();
         }
-        else if (host.Leader() == node.Environment.Self && view.NextLayout() is { } next)
+        else if (host.Leader() == node.Environment.Self && IsLayoutCounted && view.NextLayout() is { } next)
         {
             // A change of members may wait for this layout, and be the only way to get more memory.
             await node.Registers.UpdateAsync(

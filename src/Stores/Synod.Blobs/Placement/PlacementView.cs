@@ -71,9 +71,6 @@ internal sealed record PlacementView(
     /// <summary>Uploads and handovers can follow any layout that a member has read.</summary>
     public bool HasNewestLayout => !Members.Any(member => member.Report?.Layout > (Layout?.Number ?? 0));
 
-    /// <summary>If a further layout replaced this one, the ledger would never learn that it had fewer copies.</summary>
-    private bool HasUncountedHandovers => Ledger?.Ledger.Assured > Layout?.Copies;
-
     private IEnumerable<HeardMember> Staying => Members.Where(static member => !member.Listed.IsLeaving);
 
     private List<ContentCopies> Wishes =>
@@ -107,7 +104,7 @@ internal sealed record PlacementView(
     /// <summary>The layout that the leader should write; null if the present one stays.</summary>
     public Layout? NextLayout()
     {
-        if (Roll.Copies == ContentCopies.Unset || IsCurrent || HasUncountedHandovers
+        if (Roll.Copies == ContentCopies.Unset || IsCurrent
             || (Layout?.Roll.Origin == Roll.Origin && Layout.Roll.Number > Roll.Number))
         {
             return null;

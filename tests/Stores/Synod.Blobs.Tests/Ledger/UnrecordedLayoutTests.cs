@@ -1,5 +1,6 @@
 using System.Text;
 using Synod.Blobs.Metadata;
+using Synod.Contracts;
 using Synod.Registers.Requests;
 
 namespace Synod.Blobs.Tests;
@@ -32,6 +33,25 @@ public sealed class UnrecordedLayoutTests
         Assert.Equal(hasSpaceAgain ? 3 : 2, cluster.View.Layout!.Copies);
         Assert.Equal(2, CopiesIn(cluster));
         Assert.InRange(cluster.FailuresTolerated, 0, 1);
+    }
+
+    [Fact]
+    public void A_leader_that_cannot_register_hides_no_layout_from_the_ledger()
+    {
+        var cluster = new PlacedNodes(3);
+        var roll = cluster.Roll;
+        FillJournals(cluster);
+        cluster.Remove(cluster.Members[2]);
+        cluster.Wait(seconds: 5);
+
+        var leader = cluster.Restart(cluster.Members[0]);
+        FillJournals(cluster);
+        cluster.Members.ForEach(peer => PlacedNodes.Link(leader, peer, PeerEventKind.LinkUp));
+        cluster.Roll = roll with { Number = cluster.Roll.Number + 1 };
+        cluster.Wait(seconds: 5);
+
+        Assert.Null(leader.Node.Ledger.Leased);
+        Assert.Equal(2, cluster.View.Layout!.Copies);
     }
 
     [Fact]
